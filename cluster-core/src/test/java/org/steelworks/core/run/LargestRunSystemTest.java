@@ -1,8 +1,5 @@
 package org.steelworks.core.run;
 
-import org.steelworks.core.recipe.ModelConfigReader;
-import org.steelworks.core.recipe.Overrides;
-import org.steelworks.core.recipe.RecipeReader;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.charset.StandardCharsets;
@@ -10,6 +7,9 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.steelworks.core.generation.RankPlan;
 import org.steelworks.core.id.RunId;
+import org.steelworks.core.recipe.ModelConfigReader;
+import org.steelworks.core.recipe.Overrides;
+import org.steelworks.core.recipe.RecipeReader;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.core.testkit.InterruptAfter;
 

@@ -1,15 +1,20 @@
 package org.steelworks.core.run;
 
-import org.steelworks.core.id.RunId;
-import java.nio.file.Path;
-import org.steelworks.core.recipe.Overrides;
-import org.steelworks.core.protocol.RunSetup;
-import org.junit.jupiter.api.Test;
-import org.steelworks.core.testkit.TestModels;
-import org.steelworks.core.spec.RunSpec;
-import java.util.List;
-import org.steelworks.core.recipe.RecipeReader;
 import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.steelworks.core.id.RunId;
+import org.steelworks.core.protocol.RunSetup;
+import org.steelworks.core.recipe.Overrides;
+import org.steelworks.core.recipe.RecipeReader;
+import org.steelworks.core.spec.RunSpec;
+import org.steelworks.core.testkit.TestModels;
+
 class RunAssignmentTest {
     private static final String MINIMAL =
             """
@@ -21,8 +26,13 @@ class RunAssignmentTest {
               global_batch: 8
             """;
 
+    @TempDir
+    private Path folder;
+
     @Test
-    void shouldGiveAGpuRunItsThreadsUnlessTheNodeHasItsOwn() {
+    void shouldGiveAGpuRunItsThreadsUnlessTheNodeHasItsOwn() throws IOException {
+        Files.writeString(folder.resolve("tiny.json"), "{}");
+        Files.createDirectory(folder.resolve("shards"));
         RunSetup cpu = setup(MINIMAL + "cluster: {threads_per_worker: 4}\n");
         RunSetup cuda = setup(MINIMAL + "  device: cuda\n");
 
@@ -30,9 +40,11 @@ class RunAssignmentTest {
                 .containsExactly(1, 8, 3);
     }
 
-    private static RunSetup setup(String recipe) {
+    private RunSetup setup(String recipe) {
         RecipeReader reader = new RecipeReader(path -> TestModels.small().build());
-        RunSpec spec = reader.read(recipe, "recipe.yaml", Path.of("/runs"), Overrides.none()).spec();
-        return RunAssignment.of(new RunId("run"), spec, "", 1, step -> false, 0, 1, 1).setup();
+        RunSpec spec =
+                reader.read(recipe, "recipe.yaml", folder, Overrides.none()).spec();
+        return RunAssignment.of(new RunId("run"), spec, "", 1, step -> false, 0, 1, 1)
+                .setup();
     }
 }

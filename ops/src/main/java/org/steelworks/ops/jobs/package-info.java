@@ -1,5 +1,2 @@
-/**
- * What a job does and which files it keeps: training, preprocessing, evaluation, verification and pipelines. The
- * lowest layer of ops.
- */
+/** The kinds of job: training, preprocessing, evaluation, verification and pipelines. */
 package org.steelworks.ops.jobs;

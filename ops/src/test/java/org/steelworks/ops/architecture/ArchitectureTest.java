@@ -288,7 +288,18 @@ class ArchitectureTest {
 
     @Test
     void opsGroupsUseOnlyEarlierGroups() {
-        List<String> groups = Stream.of("jobs", "admin", "node", "serve", "lab", "cli")
+        List<String> groups = Stream.of(
+                        "platform",
+                        "remote",
+                        "run",
+                        "examples",
+                        "transfer",
+                        "jobs",
+                        "admin",
+                        "node",
+                        "serve",
+                        "lab",
+                        "cli")
                 .map(group -> "org.steelworks.ops." + group + "..")
                 .toList();
         check(classes()

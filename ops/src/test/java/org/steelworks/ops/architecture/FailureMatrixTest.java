@@ -29,7 +29,8 @@ class FailureMatrixTest {
     @Test
     void shouldHaveATestForEachFault() throws IOException {
         Set<Integer> tested = new TreeSet<>();
-        for (String module : List.of("cluster-core/model", "cluster-core", "data-actors", "gpu-actors", "checkpoint", "ops")) {
+        for (String module :
+                List.of("cluster-core/model", "cluster-core", "data-actors", "gpu-actors", "checkpoint", "ops")) {
             try (Stream<Path> files = Files.walk(HOME.resolve(module).resolve("src/test/java"))) {
                 for (Path file : files.filter(Files::isRegularFile).toList()) {
                     tested.addAll(numbers(MARK, file));

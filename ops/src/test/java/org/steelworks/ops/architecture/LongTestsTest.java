@@ -26,8 +26,15 @@ class LongTestsTest {
                 .toList();
         List<String> all = new ArrayList<>();
         List<String> tagged = new ArrayList<>();
-        for (String module :
-                List.of("cluster-core/model", "cluster-core", "data-actors/text", "data-actors", "gpu-actors", "checkpoint", "eval", "ops")) {
+        for (String module : List.of(
+                "cluster-core/model",
+                "cluster-core",
+                "data-actors/text",
+                "data-actors",
+                "gpu-actors",
+                "checkpoint",
+                "eval",
+                "ops")) {
             try (Stream<Path> files = Files.walk(HOME.resolve(module).resolve("src/test/java"))) {
                 for (Path file : files.filter(path -> !path.endsWith("Fuzzed.java"))
                         .filter(Files::isRegularFile)

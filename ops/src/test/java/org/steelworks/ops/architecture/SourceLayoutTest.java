@@ -22,8 +22,15 @@ class SourceLayoutTest {
 
     @BeforeEach
     void findSources() throws IOException {
-        for (String module :
-                List.of("cluster-core/model", "cluster-core", "data-actors/text", "data-actors", "gpu-actors", "checkpoint", "eval", "ops")) {
+        for (String module : List.of(
+                "cluster-core/model",
+                "cluster-core",
+                "data-actors/text",
+                "data-actors",
+                "gpu-actors",
+                "checkpoint",
+                "eval",
+                "ops")) {
             try (Stream<Path> files = Files.walk(Path.of("..", module, "src/main/java"))) {
                 List<Path> found =
                         files.filter(file -> file.toString().endsWith(".java")).toList();

@@ -21,11 +21,11 @@ import org.junit.jupiter.api.Test;
 import org.steelworks.core.job.JobMessage;
 import org.steelworks.core.kryo.KryoRegistry;
 import org.steelworks.core.protocol.WireProtocol;
-import org.steelworks.ops.jobs.copy.CopyProtocol;
 import org.steelworks.ops.jobs.eval.EvalProtocol;
-import org.steelworks.ops.jobs.health.StatusMessage;
-import org.steelworks.ops.jobs.standby.StandbyProtocol;
 import org.steelworks.ops.node.process.WorkerControl;
+import org.steelworks.ops.platform.health.StatusMessage;
+import org.steelworks.ops.transfer.copy.CopyProtocol;
+import org.steelworks.ops.transfer.standby.StandbyProtocol;
 
 /** All that nodes of a cluster say to each other is as it was when the protocol's number was last looked at. */
 class WireShapesTest {

@@ -33,9 +33,9 @@ import org.steelworks.core.testkit.Faults;
 import org.steelworks.core.testkit.Fuzzed;
 import org.steelworks.core.testkit.SeedExtension;
 import org.steelworks.core.testkit.WrongInputs;
-import org.steelworks.ops.jobs.copy.CopyProtocol;
 import org.steelworks.ops.jobs.eval.EvalProtocol;
 import org.steelworks.ops.node.process.WorkerControl;
+import org.steelworks.ops.transfer.copy.CopyProtocol;
 
 /**
  * A message between nodes with any fault in it gives a message or an exception, which Pekko logs, and goes

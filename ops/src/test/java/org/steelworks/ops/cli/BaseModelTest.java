@@ -27,8 +27,8 @@ import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.eval.inference.TokenText;
 import org.steelworks.ops.cli.recipe.RecipeWarnings;
-import org.steelworks.ops.jobs.finetune.AnswerJudge;
-import org.steelworks.ops.jobs.finetune.TuningRun;
+import org.steelworks.ops.run.finetune.AnswerJudge;
+import org.steelworks.ops.run.finetune.TuningRun;
 import org.steelworks.text.tokens.Tokenizer;
 
 /** The plain format and the end tokens of base models. Runs are prepared as for their first step, and not trained. */

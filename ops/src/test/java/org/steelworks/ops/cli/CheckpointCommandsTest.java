@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.checkpoint.huggingface.ModelImport;
 import org.steelworks.core.model.Parameter;
-import org.steelworks.ops.jobs.corpus.QuickstartCorpus;
+import org.steelworks.ops.examples.QuickstartCorpus;
 
 /** {@code checkpoint} and {@code export} on checkpoints of a model whose weights are known. */
 class CheckpointCommandsTest {

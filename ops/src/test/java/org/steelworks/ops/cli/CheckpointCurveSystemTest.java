@@ -16,8 +16,8 @@ import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.data.shard.ShardIndex;
 import org.steelworks.data.shard.format.ShardHeader;
 import org.steelworks.data.shard.format.TokenType;
-import org.steelworks.ops.jobs.scores.ScoreCurve;
-import org.steelworks.ops.jobs.scores.ScoresFile;
+import org.steelworks.ops.run.scores.ScoreCurve;
+import org.steelworks.ops.run.scores.ScoresFile;
 
 /** A run is trained, and all its checkpoints are scored. */
 @Timeout(300)

@@ -12,8 +12,8 @@ import org.junit.platform.engine.support.descriptor.ClassSource;
 import org.junit.platform.launcher.TestExecutionListener;
 import org.junit.platform.launcher.TestIdentifier;
 import org.steelworks.checkpoint.store.DirectoryStore;
-import org.steelworks.ops.jobs.machine.WorkerJvm;
 import org.steelworks.ops.node.wiring.ClassArchiveWarmup;
+import org.steelworks.ops.platform.machine.WorkerJvm;
 
 /**
  * Has the processes of system tests start from an archive of classes, as the launcher's do. The JVM archives classes of jars alone, so

@@ -34,12 +34,12 @@ import org.steelworks.core.job.JobScheduler;
 import org.steelworks.core.job.RunCommand;
 import org.steelworks.core.testkit.Faults;
 import org.steelworks.ops.cli.console.CommandFailure;
-import org.steelworks.ops.jobs.hub.HubSettings;
 import org.steelworks.ops.node.http.RunningServer;
 import org.steelworks.ops.node.process.WorkerControl;
 import org.steelworks.ops.node.status.KnownNode;
 import org.steelworks.ops.node.status.StatusBoard;
 import org.steelworks.ops.node.status.WorkerView;
+import org.steelworks.ops.remote.hub.HubSettings;
 
 /** Commands that talk to a cluster whose runs are played. */
 @Timeout(120)

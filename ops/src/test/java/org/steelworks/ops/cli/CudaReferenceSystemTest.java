@@ -19,10 +19,10 @@ import org.steelworks.core.spec.RunSpec;
 import org.steelworks.data.finetune.example.ExampleRows;
 import org.steelworks.data.finetune.example.RowsProgress;
 import org.steelworks.ops.jobs.eval.EvalMain;
-import org.steelworks.ops.jobs.files.RunRecipes;
-import org.steelworks.ops.jobs.finetune.ReferenceScorer;
-import org.steelworks.ops.jobs.finetune.TuningExamples;
-import org.steelworks.ops.jobs.machine.CudaDevices;
+import org.steelworks.ops.platform.machine.CudaDevices;
+import org.steelworks.ops.run.files.RunRecipes;
+import org.steelworks.ops.run.finetune.ReferenceScorer;
+import org.steelworks.ops.run.finetune.TuningExamples;
 
 /** DPO's reference pass on the GPU stand-in, in a cluster whose control node sees no GPU. */
 @Tag("cuda")

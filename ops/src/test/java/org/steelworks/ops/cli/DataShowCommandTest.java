@@ -13,10 +13,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.steelworks.core.recipe.Overrides;
 import org.steelworks.core.recipe.Recipe;
-import org.steelworks.ops.jobs.child.ChildTasks;
-import org.steelworks.ops.jobs.files.RunRecipes;
-import org.steelworks.ops.jobs.finetune.SubmittedExamples;
-import org.steelworks.ops.jobs.finetune.TuningRun;
+import org.steelworks.ops.platform.child.ChildTasks;
+import org.steelworks.ops.run.files.RunRecipes;
+import org.steelworks.ops.run.finetune.SubmittedExamples;
+import org.steelworks.ops.run.finetune.TuningRun;
 
 class DataShowCommandTest {
     @TempDir

@@ -21,11 +21,11 @@ import org.steelworks.core.job.JobScheduler;
 import org.steelworks.core.job.JobState;
 import org.steelworks.core.job.JobView;
 import org.steelworks.core.recipe.Overrides;
-import org.steelworks.ops.jobs.files.RunFolder;
-import org.steelworks.ops.jobs.files.RunRecipes;
 import org.steelworks.ops.node.wiring.JobFollower;
 import org.steelworks.ops.node.wiring.LocalNode;
 import org.steelworks.ops.node.wiring.TrainJob;
+import org.steelworks.ops.run.files.RunFolder;
+import org.steelworks.ops.run.files.RunRecipes;
 
 /** A short history of a tiny run, drawn from a seed and played with the commands that a user has. */
 final class DrawnHistory {

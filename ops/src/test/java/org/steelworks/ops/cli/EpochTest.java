@@ -20,10 +20,10 @@ import org.steelworks.core.spec.RunSpec;
 import org.steelworks.data.order.SampleOrder;
 import org.steelworks.ops.cli.recipe.RecipeOptions;
 import org.steelworks.ops.cli.recipe.RecipePasses;
-import org.steelworks.ops.jobs.data.RunData;
-import org.steelworks.ops.jobs.finetune.TuningRun;
-import org.steelworks.ops.jobs.history.ForkRequest;
-import org.steelworks.ops.jobs.verify.RecordedRun;
+import org.steelworks.ops.run.data.RunData;
+import org.steelworks.ops.run.finetune.TuningRun;
+import org.steelworks.ops.run.history.ForkRequest;
+import org.steelworks.ops.run.replay.RecordedRun;
 
 /** Which rows an epoch over several files has, and what the commands say about it. */
 class EpochTest {

@@ -30,9 +30,9 @@ import org.steelworks.core.job.RunUpdate;
 import org.steelworks.core.recipe.Overrides;
 import org.steelworks.ops.jobs.eval.EvalJob;
 import org.steelworks.ops.jobs.eval.EvalScores;
-import org.steelworks.ops.jobs.files.RunRecipes;
 import org.steelworks.ops.node.process.WorkerProcesses;
 import org.steelworks.ops.node.wiring.LocalNode;
+import org.steelworks.ops.run.files.RunRecipes;
 
 /** A fork without changes is its parent, for every kind of training, any workers and any kills. */
 @Timeout(900)

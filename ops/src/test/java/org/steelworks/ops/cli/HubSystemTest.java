@@ -2,9 +2,9 @@ package org.steelworks.ops.cli;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.steelworks.ops.jobs.hub.LocalHub.FIRST;
-import static org.steelworks.ops.jobs.hub.LocalHub.NAME;
-import static org.steelworks.ops.jobs.hub.LocalHub.SECOND;
+import static org.steelworks.ops.remote.hub.LocalHub.FIRST;
+import static org.steelworks.ops.remote.hub.LocalHub.NAME;
+import static org.steelworks.ops.remote.hub.LocalHub.SECOND;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.ops.cli.console.CommandFailure;
-import org.steelworks.ops.jobs.hub.LocalHub;
+import org.steelworks.ops.remote.hub.LocalHub;
 
 /** Hub names on the command line. Each command is a process, because the settings are environment variables. */
 @Timeout(600)

@@ -20,12 +20,12 @@ import org.steelworks.core.io.Disk;
 import org.steelworks.core.recipe.Overrides;
 import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.spec.RunSpec;
-import org.steelworks.ops.jobs.data.RunData;
-import org.steelworks.ops.jobs.files.RunFolder;
-import org.steelworks.ops.jobs.files.RunRecipes;
-import org.steelworks.ops.jobs.files.RunTokenizer;
-import org.steelworks.ops.jobs.finetune.TuningRun;
-import org.steelworks.ops.jobs.upload.UploadStore;
+import org.steelworks.ops.run.data.RunData;
+import org.steelworks.ops.run.files.RunFolder;
+import org.steelworks.ops.run.files.RunRecipes;
+import org.steelworks.ops.run.files.RunTokenizer;
+import org.steelworks.ops.run.finetune.TuningRun;
+import org.steelworks.ops.transfer.upload.UploadStore;
 
 /** What a run copies before its first step, and how it finds the copies later. */
 class KeptInputsTest {

@@ -27,8 +27,8 @@ import org.steelworks.core.spec.LoraSpec;
 import org.steelworks.core.spec.ModelSource;
 import org.steelworks.eval.inference.LanguageModel;
 import org.steelworks.eval.inference.ModelDevice;
-import org.steelworks.ops.jobs.files.RunRecipes;
-import org.steelworks.ops.jobs.finetune.TuningRun;
+import org.steelworks.ops.run.files.RunRecipes;
+import org.steelworks.ops.run.finetune.TuningRun;
 
 /** LoRA runs and PEFT folders as models. {@code LoraGoldenTest} compares the arithmetic with peft's. */
 class LoraCommandsTest {

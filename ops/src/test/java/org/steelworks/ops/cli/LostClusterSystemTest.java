@@ -27,11 +27,11 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.core.io.Disk;
 import org.steelworks.core.s3.S3Url;
-import org.steelworks.ops.jobs.s3.S3Server;
-import org.steelworks.ops.jobs.s3.S3Storage;
 import org.steelworks.ops.lab.LabCluster;
 import org.steelworks.ops.lab.LinkRate;
 import org.steelworks.ops.lab.Relay;
+import org.steelworks.ops.remote.s3.S3Server;
+import org.steelworks.ops.remote.s3.S3Storage;
 
 /** A run with its shards and mirror in S3 outlives all of its machines. The short form is {@code MirrorRulesTest}. */
 @Tag("long")

@@ -12,11 +12,11 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.core.io.Disk;
 import org.steelworks.core.s3.S3Url;
-import org.steelworks.ops.jobs.files.RunFolder;
-import org.steelworks.ops.jobs.history.ForkRequest;
-import org.steelworks.ops.jobs.s3.FaultyProxy;
-import org.steelworks.ops.jobs.s3.S3Server;
-import org.steelworks.ops.jobs.verify.RecordedRun;
+import org.steelworks.ops.remote.s3.FaultyProxy;
+import org.steelworks.ops.remote.s3.S3Server;
+import org.steelworks.ops.run.files.RunFolder;
+import org.steelworks.ops.run.history.ForkRequest;
+import org.steelworks.ops.run.replay.RecordedRun;
 
 /** {@code steel train} continues from a mirror. The short form is {@code MirrorRulesTest}. */
 @Tag("long")

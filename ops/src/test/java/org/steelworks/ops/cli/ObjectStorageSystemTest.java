@@ -22,13 +22,13 @@ import org.steelworks.core.io.Disk;
 import org.steelworks.core.recipe.Overrides;
 import org.steelworks.core.s3.S3Url;
 import org.steelworks.data.shard.FileDigest;
-import org.steelworks.ops.jobs.data.RunData;
-import org.steelworks.ops.jobs.files.FolderRecipe;
-import org.steelworks.ops.jobs.files.RunRecipes;
-import org.steelworks.ops.jobs.s3.FaultyProxy;
-import org.steelworks.ops.jobs.s3.S3Object;
-import org.steelworks.ops.jobs.s3.S3Server;
-import org.steelworks.ops.jobs.s3.S3Storage;
+import org.steelworks.ops.remote.s3.FaultyProxy;
+import org.steelworks.ops.remote.s3.S3Object;
+import org.steelworks.ops.remote.s3.S3Server;
+import org.steelworks.ops.remote.s3.S3Storage;
+import org.steelworks.ops.run.data.RunData;
+import org.steelworks.ops.run.files.FolderRecipe;
+import org.steelworks.ops.run.files.RunRecipes;
 
 /** Commands and jobs with URLs give the results that they give with local files. It is long because of the server's installation. */
 @Tag("long")

@@ -29,9 +29,9 @@ import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.eval.inference.ModelDevice;
 import org.steelworks.ops.cli.recipe.RecipeOptions;
-import org.steelworks.ops.jobs.files.RunRecipes;
-import org.steelworks.ops.jobs.finetune.AnswerJudge;
-import org.steelworks.ops.jobs.finetune.TuningRun;
+import org.steelworks.ops.run.files.RunRecipes;
+import org.steelworks.ops.run.finetune.AnswerJudge;
+import org.steelworks.ops.run.finetune.TuningRun;
 import org.steelworks.ops.serve.Serving;
 import org.steelworks.text.tokens.Tokenizer;
 

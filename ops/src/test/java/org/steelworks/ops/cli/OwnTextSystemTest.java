@@ -14,7 +14,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import org.steelworks.ops.jobs.corpus.QuickstartCorpus;
+import org.steelworks.ops.examples.QuickstartCorpus;
 
 /** What the README tells a newcomer to type for a text of their own, in order, with the recipe it ships. */
 @Timeout(180)

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import org.steelworks.ops.jobs.corpus.QuickstartCorpus;
+import org.steelworks.ops.examples.QuickstartCorpus;
 
 /**
  * Processes that clean are killed with -9 at random moments and started again; the files end as those of a run that nobody

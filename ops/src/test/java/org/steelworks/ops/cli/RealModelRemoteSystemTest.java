@@ -16,8 +16,8 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.steelworks.ops.jobs.hub.HubSettings;
 import org.steelworks.ops.lab.Lab;
+import org.steelworks.ops.remote.hub.HubSettings;
 
 /**
  * A submitter on a machine that shares no folder with the cluster fine-tunes SmolLM2-135M-Instruct over HTTPS and downloads the

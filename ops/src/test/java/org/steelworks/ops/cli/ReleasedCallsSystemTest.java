@@ -18,9 +18,9 @@ import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.core.recipe.WeightDefault;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.ops.cli.recipe.RecipeOptions;
-import org.steelworks.ops.jobs.finetune.TuningRun;
-import org.steelworks.ops.jobs.history.ForkRequest;
-import org.steelworks.ops.jobs.verify.RecordedRun;
+import org.steelworks.ops.run.finetune.TuningRun;
+import org.steelworks.ops.run.history.ForkRequest;
+import org.steelworks.ops.run.replay.RecordedRun;
 
 /** An SFT run over two files that commit c1eb0f9b left unfinished keeps its rows and their order. */
 @Timeout(300)

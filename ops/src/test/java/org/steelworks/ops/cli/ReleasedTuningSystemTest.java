@@ -23,9 +23,9 @@ import org.steelworks.checkpoint.ledger.StepLedgerReader;
 import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.core.generation.Chapter;
 import org.steelworks.core.recipe.Overrides;
-import org.steelworks.ops.jobs.files.RunRecipes;
-import org.steelworks.ops.jobs.finetune.TuningRun;
 import org.steelworks.ops.node.wiring.LocalNode;
+import org.steelworks.ops.run.files.RunRecipes;
+import org.steelworks.ops.run.finetune.TuningRun;
 
 /**
  * Fine-tuning runs that commit f527ee1 left unfinished resume to the bits that it reached itself. On another CPU model they resume

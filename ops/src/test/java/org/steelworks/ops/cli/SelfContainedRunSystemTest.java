@@ -13,11 +13,11 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.core.io.Disk;
 import org.steelworks.core.recipe.Recipe;
-import org.steelworks.ops.jobs.history.ForkRequest;
-import org.steelworks.ops.jobs.history.RunOrigin;
-import org.steelworks.ops.jobs.hub.LocalHub;
-import org.steelworks.ops.jobs.verify.RecordedRun;
-import org.steelworks.ops.jobs.verify.Replay;
+import org.steelworks.ops.remote.hub.LocalHub;
+import org.steelworks.ops.run.history.ForkRequest;
+import org.steelworks.ops.run.history.RunOrigin;
+import org.steelworks.ops.run.replay.RecordedRun;
+import org.steelworks.ops.run.replay.Replay;
 
 /** A run needs only its own folder and the hub. */
 @Timeout(900)

@@ -10,7 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.awaitility.Awaitility;
-import org.steelworks.ops.jobs.machine.WorkerJvm;
+import org.steelworks.ops.platform.machine.WorkerJvm;
 
 /** Our command in a process of its own. */
 final class SteelProcess {

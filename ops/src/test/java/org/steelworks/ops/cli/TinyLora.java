@@ -24,7 +24,7 @@ import org.steelworks.core.spec.LoraSpec;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.tensor.AlignedBuffers;
 import org.steelworks.core.tensor.DType;
-import org.steelworks.ops.jobs.files.RunTokenizer;
+import org.steelworks.ops.run.files.RunTokenizer;
 
 /** LoRA runs on {@link TinyModel}, with random adapters. */
 public final class TinyLora {

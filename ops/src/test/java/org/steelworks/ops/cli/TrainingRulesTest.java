@@ -12,8 +12,8 @@ import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.ops.cli.recipe.PassesRule;
 import org.steelworks.ops.cli.train.IdleStepsRule;
 import org.steelworks.ops.cli.train.RepeatedSteps;
-import org.steelworks.ops.jobs.data.SourcePasses;
-import org.steelworks.ops.jobs.files.RunRecipes;
+import org.steelworks.ops.run.data.SourcePasses;
+import org.steelworks.ops.run.files.RunRecipes;
 
 /** What is said before a run takes steps that are not what somebody means. */
 class TrainingRulesTest {

@@ -29,10 +29,10 @@ import org.steelworks.core.id.JobId;
 import org.steelworks.core.job.JobAnswer;
 import org.steelworks.core.job.JobScheduler;
 import org.steelworks.ops.cli.console.CommandFailure;
-import org.steelworks.ops.jobs.upload.UploadCopies;
-import org.steelworks.ops.jobs.upload.UploadStore;
-import org.steelworks.ops.jobs.upload.Uploads;
 import org.steelworks.ops.node.http.RunningServer;
+import org.steelworks.ops.transfer.upload.UploadCopies;
+import org.steelworks.ops.transfer.upload.UploadStore;
+import org.steelworks.ops.transfer.upload.Uploads;
 
 /** {@code steel submit} with local files that the job may not read in place. Each test has its own submitter. */
 @Timeout(120)

@@ -17,10 +17,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.steelworks.core.id.RunId;
-import org.steelworks.core.protocol.RunSetup;
 import org.steelworks.core.recipe.RecipeProblem.Code;
-import org.steelworks.core.run.RunAssignment;
 import org.steelworks.core.spec.ClusterSpec;
 import org.steelworks.core.spec.DataSpec;
 import org.steelworks.core.spec.EvaluationSpec;
@@ -89,8 +86,6 @@ class RecipeReaderTest {
                         .cluster())
                 .isEqualTo(read(MINIMAL).spec().cluster());
     }
-
-
 
     @Test
     void shouldFillInBuiltInValuesAndResolvePathsAgainstTheRecipesFolder() {

@@ -15,10 +15,10 @@ import java.util.stream.Stream;
 import org.steelworks.core.hub.HubException;
 import org.steelworks.core.io.Disk;
 import org.steelworks.gpu.tensor.CudaInstallation;
-import org.steelworks.ops.jobs.hub.BlobLock;
-import org.steelworks.ops.jobs.hub.Hub;
-import org.steelworks.ops.jobs.hub.HubProgress;
-import org.steelworks.ops.jobs.hub.PackageIndex;
+import org.steelworks.ops.remote.hub.BlobLock;
+import org.steelworks.ops.remote.hub.Hub;
+import org.steelworks.ops.remote.hub.HubProgress;
+import org.steelworks.ops.remote.hub.PackageIndex;
 
 /** Downloads wheels and unpacks their libraries. An interrupted installation is never used, and the next one continues it. */
 public final class CudaInstaller {

@@ -15,8 +15,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.steelworks.core.hub.HubCache;
-import org.steelworks.ops.jobs.hub.HubSettings;
-import org.steelworks.ops.jobs.hub.PackageIndex;
+import org.steelworks.ops.remote.hub.HubSettings;
+import org.steelworks.ops.remote.hub.PackageIndex;
 
 /** The package indexes that the user has configured for pip or uv. Variables come before files, and pip before uv. */
 public final class IndexSettings {

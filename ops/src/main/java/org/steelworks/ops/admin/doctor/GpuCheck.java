@@ -28,8 +28,8 @@ import org.steelworks.gpu.tensor.DeviceFault;
 import org.steelworks.gpu.tensor.FlatVectors;
 import org.steelworks.gpu.tensor.HostPages;
 import org.steelworks.gpu.tensor.Placement;
-import org.steelworks.ops.jobs.machine.ByteSize;
-import org.steelworks.ops.jobs.version.ProductVersion;
+import org.steelworks.ops.platform.machine.ByteSize;
+import org.steelworks.ops.platform.version.ProductVersion;
 
 /** The checks of {@code steel doctor --gpu}, on the first GPU that the process sees. */
 public final class GpuCheck {

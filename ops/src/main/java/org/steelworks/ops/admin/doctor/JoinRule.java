@@ -9,7 +9,7 @@ import java.util.stream.Collectors;
 import org.steelworks.core.protocol.WireProtocol;
 import org.steelworks.ops.admin.join.HostPlace;
 import org.steelworks.ops.admin.join.LoopbackRule;
-import org.steelworks.ops.jobs.machine.ByteSize;
+import org.steelworks.ops.platform.machine.ByteSize;
 
 /** Decides what will go wrong when a machine joins, and what to do about it. */
 final class JoinRule {

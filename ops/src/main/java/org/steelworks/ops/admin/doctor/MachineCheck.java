@@ -17,9 +17,9 @@ import org.steelworks.gpu.kernel.DeviceThread;
 import org.steelworks.gpu.kernel.KernelLibrary;
 import org.steelworks.gpu.tensor.GpuSetup;
 import org.steelworks.gpu.tensor.Placement;
-import org.steelworks.ops.jobs.machine.ByteSize;
-import org.steelworks.ops.jobs.machine.CudaDevices;
-import org.steelworks.ops.jobs.machine.MachineFacts;
+import org.steelworks.ops.platform.machine.ByteSize;
+import org.steelworks.ops.platform.machine.CudaDevices;
+import org.steelworks.ops.platform.machine.MachineFacts;
 
 /** The checks of {@code steel doctor}. Each says what it found; what is wrong comes with the advice. */
 public final class MachineCheck {

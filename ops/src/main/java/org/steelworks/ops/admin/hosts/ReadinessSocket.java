@@ -24,7 +24,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.steelworks.core.io.Daemons;
 import org.steelworks.core.io.Disk;
-import org.steelworks.ops.jobs.version.ProductVersion;
+import org.steelworks.ops.platform.version.ProductVersion;
 
 /**
  * A Unix socket on which a node tells every user of its machine its {@link Readiness}. The user who upgrades a machine usually

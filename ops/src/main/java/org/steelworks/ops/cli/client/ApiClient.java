@@ -34,7 +34,7 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLHandshakeException;
 import org.steelworks.core.job.JobAnswer;
 import org.steelworks.ops.cli.console.CommandFailure;
-import org.steelworks.ops.jobs.upload.UploadId;
+import org.steelworks.ops.run.files.UploadId;
 
 /**
  * Asks a cluster's API. Every failure is a {@link CommandFailure} with the exit code of its kind: a cluster that does not

@@ -15,7 +15,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.steelworks.core.digest.Digest128;
 import org.steelworks.ops.cli.console.CommandFailure;
-import org.steelworks.ops.jobs.download.DownloadProtocol;
+import org.steelworks.ops.transfer.download.DownloadProtocol;
 
 /**
  * A job's archive as it arrives from the cluster. It returns only blocks whose checksum matches, and resumes after a broken

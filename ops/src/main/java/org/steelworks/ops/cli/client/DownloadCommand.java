@@ -12,7 +12,7 @@ import org.steelworks.ops.cli.console.CommandFailure;
 import org.steelworks.ops.cli.console.Invocation;
 import org.steelworks.ops.cli.console.ProgressLine;
 import org.steelworks.ops.cli.model.ExportCommand;
-import org.steelworks.ops.jobs.hub.Hub;
+import org.steelworks.ops.remote.hub.Hub;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;

@@ -22,7 +22,7 @@ import org.steelworks.checkpoint.store.AtomicPublish;
 import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.checkpoint.store.Store;
 import org.steelworks.ops.cli.console.CommandFailure;
-import org.steelworks.ops.jobs.hub.Hub;
+import org.steelworks.ops.remote.hub.Hub;
 
 /** Unpacks a download into a hidden folder next to its target, and renames that once it is complete. */
 final class DownloadFolder implements Closeable {

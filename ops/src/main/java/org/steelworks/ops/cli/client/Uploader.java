@@ -16,10 +16,10 @@ import java.util.stream.Stream;
 import org.steelworks.ops.cli.console.CommandFailure;
 import org.steelworks.ops.cli.console.Invocation;
 import org.steelworks.ops.cli.console.ProgressLine;
-import org.steelworks.ops.jobs.machine.ByteSize;
-import org.steelworks.ops.jobs.upload.LocalFiles;
-import org.steelworks.ops.jobs.upload.UploadManifest;
 import org.steelworks.ops.node.http.ErrorCode;
+import org.steelworks.ops.platform.machine.ByteSize;
+import org.steelworks.ops.transfer.upload.LocalFiles;
+import org.steelworks.ops.transfer.upload.UploadManifest;
 import picocli.CommandLine.Model.CommandSpec;
 
 /** Sends files and folders to a cluster, shows the progress on standard error, and resumes transfers that break off. */

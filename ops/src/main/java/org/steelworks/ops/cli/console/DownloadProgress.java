@@ -1,8 +1,8 @@
 package org.steelworks.ops.cli.console;
 
 import org.steelworks.core.hub.HubName;
-import org.steelworks.ops.jobs.hub.Hub;
-import org.steelworks.ops.jobs.hub.HubProgress;
+import org.steelworks.ops.remote.hub.Hub;
+import org.steelworks.ops.remote.hub.HubProgress;
 import picocli.CommandLine.Model.CommandSpec;
 
 /** Shows the download of one model on standard error. Not thread-safe. */

@@ -2,7 +2,7 @@ package org.steelworks.ops.cli.console;
 
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
-import org.steelworks.ops.jobs.files.Eta;
+import org.steelworks.ops.run.files.Eta;
 
 /** Progress of one piece of work with the time left, shown as a {@link StatusLine}. Safe for any thread. */
 public final class ProgressLine implements AutoCloseable {

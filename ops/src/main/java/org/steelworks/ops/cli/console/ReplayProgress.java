@@ -1,7 +1,7 @@
 package org.steelworks.ops.cli.console;
 
 import org.steelworks.data.finetune.row.InputReport;
-import org.steelworks.ops.jobs.verify.Replay;
+import org.steelworks.ops.run.replay.Replay;
 import picocli.CommandLine.Model.CommandSpec;
 
 /** Shows a replay on the console, with the time left. */

@@ -4,7 +4,7 @@ import java.io.PrintWriter;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.steelworks.data.finetune.row.InputReport;
-import org.steelworks.ops.jobs.history.Sample;
+import org.steelworks.ops.run.history.Sample;
 
 /** Prints the samples of a run. Their text cannot control the terminal, and is indented so that it cannot pass for a heading. */
 public final class SampleText {

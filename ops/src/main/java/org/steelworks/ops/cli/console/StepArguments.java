@@ -7,7 +7,7 @@ import java.nio.file.Path;
 import java.util.Optional;
 import org.steelworks.core.hub.StepName;
 import org.steelworks.core.io.Disk;
-import org.steelworks.ops.jobs.history.StepFiles;
+import org.steelworks.ops.run.history.StepFiles;
 import picocli.CommandLine.Model.CommandSpec;
 
 /** Arguments of the form {@code RUN@STEP}. */

@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.LongSummaryStatistics;
 import java.util.stream.Stream;
-import org.steelworks.ops.jobs.curves.LineChart;
+import org.steelworks.ops.run.curves.LineChart;
 
 /** Curves in one chart for a terminal. Each curve is drawn with its letter, and a cell that several share has a dot. */
 public final class TextChart {

@@ -30,7 +30,7 @@ import org.steelworks.ops.cli.console.ProgressLine;
 import org.steelworks.ops.cli.console.S3Arguments;
 import org.steelworks.ops.cli.console.SampleText;
 import org.steelworks.ops.cli.recipe.EndTokenRule;
-import org.steelworks.ops.jobs.s3.S3Output;
+import org.steelworks.ops.remote.s3.S3Output;
 import org.steelworks.text.tokens.Tokenizer;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;

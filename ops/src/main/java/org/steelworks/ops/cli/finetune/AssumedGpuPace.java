@@ -6,7 +6,7 @@ import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.ObjectiveSpec;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.core.spec.TrainSpec;
-import org.steelworks.ops.jobs.finetune.Workload;
+import org.steelworks.ops.run.finetune.Workload;
 
 /** The time of a step on a cluster's GPUs, which this machine cannot measure. All rates are assumed, for a mid-range card. */
 final class AssumedGpuPace {

@@ -15,7 +15,7 @@ import org.steelworks.data.finetune.example.ExampleSplit;
 import org.steelworks.data.finetune.row.InputReport;
 import org.steelworks.eval.task.answer.FinalAnswer;
 import org.steelworks.ops.cli.console.DisplayWidth;
-import org.steelworks.ops.jobs.curves.StepMetricsJson;
+import org.steelworks.ops.run.curves.StepMetricsJson;
 
 /**
  * The starting model and the fine-tuned one on the held-out data.

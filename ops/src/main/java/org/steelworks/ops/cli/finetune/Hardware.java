@@ -7,8 +7,8 @@ import org.steelworks.gpu.kernel.DeviceFacts;
 import org.steelworks.gpu.plan.GpuBudget;
 import org.steelworks.gpu.plan.MemoryPlan;
 import org.steelworks.gpu.tensor.Placement;
-import org.steelworks.ops.jobs.machine.MachineFacts;
-import org.steelworks.ops.jobs.plan.WorkerNeeds;
+import org.steelworks.ops.platform.machine.MachineFacts;
+import org.steelworks.ops.run.plan.WorkerNeeds;
 
 /**
  * The workers that a fine-tuning run is planned for.

@@ -12,7 +12,7 @@ import org.steelworks.core.spec.RunSpec;
 import org.steelworks.data.finetune.example.ExampleView;
 import org.steelworks.data.finetune.example.RowsRequest;
 import org.steelworks.data.finetune.row.InputReport;
-import org.steelworks.ops.jobs.finetune.TuningExamples;
+import org.steelworks.ops.run.finetune.TuningExamples;
 import org.steelworks.text.tokens.Tokenizer;
 
 /**

@@ -42,12 +42,12 @@ import org.steelworks.ops.cli.console.Invocation;
 import org.steelworks.ops.cli.recipe.HubRecipes;
 import org.steelworks.ops.cli.recipe.RecipeOptions;
 import org.steelworks.ops.cli.train.DeviceChoice;
-import org.steelworks.ops.jobs.files.StartingModel;
-import org.steelworks.ops.jobs.finetune.UntrainedEnd;
-import org.steelworks.ops.jobs.finetune.Workload;
-import org.steelworks.ops.jobs.machine.MachineFacts;
-import org.steelworks.ops.jobs.plan.Layout;
-import org.steelworks.ops.jobs.plan.PaceProbe;
+import org.steelworks.ops.platform.machine.MachineFacts;
+import org.steelworks.ops.run.files.StartingModel;
+import org.steelworks.ops.run.finetune.UntrainedEnd;
+import org.steelworks.ops.run.finetune.Workload;
+import org.steelworks.ops.run.plan.Layout;
+import org.steelworks.ops.run.plan.PaceProbe;
 import picocli.CommandLine.Model.CommandSpec;
 
 /** Splits the data, measures it and the machine, and writes the recipe that {@link FinetuneRule} chooses. */

@@ -10,7 +10,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.TreeSet;
 import org.steelworks.core.io.ChildProcess;
-import org.steelworks.ops.jobs.machine.MachineFacts;
+import org.steelworks.ops.platform.machine.MachineFacts;
 
 /**
  * What a figure was measured on.

@@ -9,8 +9,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.steelworks.checkpoint.format.FormatException;
 import org.steelworks.eval.run.EvalSpec;
-import org.steelworks.ops.jobs.scores.CheckpointSeries;
-import org.steelworks.ops.jobs.scores.NextCheckpoint;
+import org.steelworks.ops.run.scores.CheckpointSeries;
+import org.steelworks.ops.run.scores.NextCheckpoint;
 
 /**
  * Evaluates the checkpoints of a run one after another, as they appear, until the run has ended.

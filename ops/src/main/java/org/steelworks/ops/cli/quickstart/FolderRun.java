@@ -27,11 +27,11 @@ import org.steelworks.eval.inference.LanguageModel;
 import org.steelworks.eval.inference.ModelDevice;
 import org.steelworks.gpu.generate.Sampling;
 import org.steelworks.ops.cli.train.DeviceChoice;
-import org.steelworks.ops.jobs.files.RunRecipes;
 import org.steelworks.ops.node.wiring.JobFollower;
 import org.steelworks.ops.node.wiring.LocalNode;
 import org.steelworks.ops.node.wiring.NodeFailure;
 import org.steelworks.ops.node.wiring.TrainJob;
+import org.steelworks.ops.run.files.RunRecipes;
 
 /** What both quickstarts share: the folder, its node, training by the folder's recipe, the export and the summary. */
 final class FolderRun {

@@ -5,7 +5,7 @@ import java.util.List;
 import org.steelworks.eval.inference.LanguageModel;
 import org.steelworks.eval.inference.TextGenerator;
 import org.steelworks.gpu.generate.Sampling;
-import org.steelworks.ops.jobs.corpus.QuickstartCorpus;
+import org.steelworks.ops.examples.QuickstartCorpus;
 import org.steelworks.text.chat.ChatMessage;
 
 /**

@@ -28,12 +28,12 @@ import org.steelworks.data.shard.ShardIndex;
 import org.steelworks.data.tokenizer.TokenizerTraining;
 import org.steelworks.gpu.generate.Sampling;
 import org.steelworks.ops.cli.console.FittedLine;
-import org.steelworks.ops.jobs.finetune.Workload;
-import org.steelworks.ops.jobs.plan.Layout;
-import org.steelworks.ops.jobs.plan.PaceProbe;
 import org.steelworks.ops.jobs.prepare.CleaningRecipe;
 import org.steelworks.ops.jobs.prepare.InputNames;
 import org.steelworks.ops.node.wiring.LocalNode;
+import org.steelworks.ops.run.finetune.Workload;
+import org.steelworks.ops.run.plan.Layout;
+import org.steelworks.ops.run.plan.PaceProbe;
 
 /**
  * From any folder of text to a model that writes like it, in a given time. Leaves a folder with an ordinary recipe, its

@@ -5,7 +5,7 @@ import org.steelworks.core.spec.RunSpec;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.gpu.plan.GpuBudget;
 import org.steelworks.gpu.tensor.DeviceMissingException;
-import org.steelworks.ops.jobs.plan.WorkerNeeds;
+import org.steelworks.ops.run.plan.WorkerNeeds;
 
 /**
  * What a new quickstart trains on.

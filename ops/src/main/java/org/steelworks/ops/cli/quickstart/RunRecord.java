@@ -10,8 +10,8 @@ import java.util.List;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 import org.steelworks.core.reason.ReasonCode;
-import org.steelworks.ops.jobs.curves.StepMetricsJson;
-import org.steelworks.ops.jobs.files.ReasonJson;
+import org.steelworks.ops.run.curves.StepMetricsJson;
+import org.steelworks.ops.run.files.ReasonJson;
 
 /**
  * What a run's own files say of it, however often it was interrupted.

@@ -13,9 +13,9 @@ import org.steelworks.core.job.JobState;
 import org.steelworks.core.job.JobView;
 import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.spec.TrainSpec;
-import org.steelworks.ops.jobs.files.FolderRecipe;
 import org.steelworks.ops.node.wiring.JobFollower;
 import org.steelworks.ops.node.wiring.LocalNode;
+import org.steelworks.ops.run.files.FolderRecipe;
 
 /**
  * Trains by the recipe of a folder until its time is used. When the {@link TimeRule} wants another number of steps, the

@@ -11,8 +11,8 @@ import java.util.Set;
 import java.util.function.IntPredicate;
 import org.steelworks.core.job.JobView;
 import org.steelworks.ops.cli.console.FittedLine;
-import org.steelworks.ops.jobs.files.Eta;
 import org.steelworks.ops.node.wiring.JobFollower;
+import org.steelworks.ops.run.files.Eta;
 
 /**
  * Follows the quickstart's training: shows it, and kills workers when their time has come. A kill waits until the worker

@@ -13,10 +13,10 @@ import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.recipe.Setting;
 import org.steelworks.ops.cli.console.DownloadProgress;
 import org.steelworks.ops.cli.console.HubArguments;
-import org.steelworks.ops.jobs.files.RunFolder;
-import org.steelworks.ops.jobs.files.RunRecipes;
-import org.steelworks.ops.jobs.hub.Hub;
-import org.steelworks.ops.jobs.hub.HubSettings;
+import org.steelworks.ops.remote.hub.Hub;
+import org.steelworks.ops.remote.hub.HubSettings;
+import org.steelworks.ops.run.files.RunFolder;
+import org.steelworks.ops.run.files.RunRecipes;
 import picocli.CommandLine.Model.CommandSpec;
 
 /** Reads the recipes of commands, which may ask the hub, and downloads the models that they name. */

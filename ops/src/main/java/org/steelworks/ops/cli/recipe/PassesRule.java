@@ -3,7 +3,7 @@ package org.steelworks.ops.cli.recipe;
 import java.util.Comparator;
 import java.util.Locale;
 import java.util.Optional;
-import org.steelworks.ops.jobs.data.SourcePasses;
+import org.steelworks.ops.run.data.SourcePasses;
 
 /** Says when a run goes so often over its data that the model learns them by heart. */
 public final class PassesRule {

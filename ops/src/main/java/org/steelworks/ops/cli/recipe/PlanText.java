@@ -6,8 +6,8 @@ import java.io.PrintWriter;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import org.steelworks.ops.jobs.files.Eta;
 import org.steelworks.ops.lab.LinkRate;
+import org.steelworks.ops.run.files.Eta;
 
 /** The JSON of {@code steel plan} as a table. */
 final class PlanText {

@@ -17,7 +17,7 @@ import org.steelworks.core.spec.RunKind;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.data.shard.ShardIndex;
 import org.steelworks.data.shard.format.ShardHeader;
-import org.steelworks.ops.jobs.data.SourcePasses;
+import org.steelworks.ops.run.data.SourcePasses;
 import org.steelworks.text.tokens.Tokenizer;
 
 /**

@@ -4,9 +4,9 @@ import java.util.ArrayList;
 import java.util.List;
 import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.spec.RunSpec;
-import org.steelworks.ops.jobs.data.SourcePasses;
-import org.steelworks.ops.jobs.finetune.TuningPasses;
-import org.steelworks.ops.jobs.finetune.Workload;
+import org.steelworks.ops.run.data.SourcePasses;
+import org.steelworks.ops.run.finetune.TuningPasses;
+import org.steelworks.ops.run.finetune.Workload;
 
 /** The passes of a recipe over its sources, before its run starts. Waits for disks. */
 public final class RecipePasses {

@@ -13,11 +13,11 @@ import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.recipe.RecipeProblem;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.core.spec.TrainSpec;
-import org.steelworks.ops.jobs.files.SettingsRule;
-import org.steelworks.ops.jobs.files.SettingsRule.Cpus;
-import org.steelworks.ops.jobs.files.SettingsRule.Warning;
-import org.steelworks.ops.jobs.finetune.ExampleCount;
-import org.steelworks.ops.jobs.finetune.UntrainedEnd;
+import org.steelworks.ops.run.files.SettingsRule;
+import org.steelworks.ops.run.files.SettingsRule.Cpus;
+import org.steelworks.ops.run.files.SettingsRule.Warning;
+import org.steelworks.ops.run.finetune.ExampleCount;
+import org.steelworks.ops.run.finetune.UntrainedEnd;
 
 /** Prints what {@link SettingsRule} finds in a recipe and its stages, each with the place of its key. Waits for disks. */
 public final class RecipeWarnings {

@@ -24,14 +24,14 @@ import org.steelworks.ops.cli.console.CommandFailure;
 import org.steelworks.ops.cli.console.FittedLine;
 import org.steelworks.ops.cli.console.Invocation;
 import org.steelworks.ops.cli.console.StatusLine;
-import org.steelworks.ops.jobs.files.FolderLock;
-import org.steelworks.ops.jobs.files.FolderRecipe;
-import org.steelworks.ops.jobs.files.RunFolder;
-import org.steelworks.ops.jobs.mirror.Mirror;
-import org.steelworks.ops.jobs.mirror.MirrorConflict;
-import org.steelworks.ops.jobs.mirror.MirrorRestore;
-import org.steelworks.ops.jobs.mirror.MirrorWriter;
-import org.steelworks.ops.jobs.s3.S3Settings;
+import org.steelworks.ops.remote.s3.S3Settings;
+import org.steelworks.ops.run.files.FolderLock;
+import org.steelworks.ops.run.files.FolderRecipe;
+import org.steelworks.ops.run.files.RunFolder;
+import org.steelworks.ops.transfer.mirror.Mirror;
+import org.steelworks.ops.transfer.mirror.MirrorConflict;
+import org.steelworks.ops.transfer.mirror.MirrorRestore;
+import org.steelworks.ops.transfer.mirror.MirrorWriter;
 import picocli.CommandLine.Model.CommandSpec;
 
 /** What commands do with the mirror of a run that is not training. */

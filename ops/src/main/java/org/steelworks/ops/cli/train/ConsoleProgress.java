@@ -8,9 +8,9 @@ import org.steelworks.core.job.JobView;
 import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.ops.cli.console.FittedLine;
 import org.steelworks.ops.cli.console.StatusLine;
-import org.steelworks.ops.jobs.curves.StepMetricsJson;
-import org.steelworks.ops.jobs.files.Eta;
 import org.steelworks.ops.node.wiring.JobFollower;
+import org.steelworks.ops.run.curves.StepMetricsJson;
+import org.steelworks.ops.run.files.Eta;
 
 /** Shows a training run: its steps as a {@link StatusLine}; losses, joins and recoveries as they happen. */
 final class ConsoleProgress implements JobFollower.Listener {

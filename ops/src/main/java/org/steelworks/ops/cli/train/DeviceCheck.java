@@ -12,8 +12,8 @@ import org.steelworks.gpu.plan.TrainingFit;
 import org.steelworks.gpu.tensor.DeviceMissingException;
 import org.steelworks.gpu.tensor.GpuProbe;
 import org.steelworks.gpu.tensor.Placement;
-import org.steelworks.ops.jobs.finetune.Workload;
-import org.steelworks.ops.jobs.plan.WorkerNeeds;
+import org.steelworks.ops.run.finetune.Workload;
+import org.steelworks.ops.run.plan.WorkerNeeds;
 
 /** Refuses a run that this machine's GPU cannot compute, before a node starts. */
 final class DeviceCheck {

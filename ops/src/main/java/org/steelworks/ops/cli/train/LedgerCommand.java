@@ -10,7 +10,7 @@ import org.steelworks.ops.cli.console.CommandFailure;
 import org.steelworks.ops.cli.console.Invocation;
 import org.steelworks.ops.cli.console.ProgressLine;
 import org.steelworks.ops.cli.console.ReplayProgress;
-import org.steelworks.ops.jobs.verify.LedgerReplay;
+import org.steelworks.ops.run.replay.LedgerReplay;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;

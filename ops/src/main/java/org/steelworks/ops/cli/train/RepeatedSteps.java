@@ -6,7 +6,7 @@ import java.nio.file.Path;
 import java.util.Optional;
 import org.steelworks.checkpoint.catalog.CheckpointCatalog;
 import org.steelworks.checkpoint.store.DirectoryStore;
-import org.steelworks.ops.jobs.files.FolderRecipe;
+import org.steelworks.ops.run.files.FolderRecipe;
 
 /**
  * The steps that a run computes again when it is taken up: those behind its newest checkpoint.

@@ -21,8 +21,8 @@ import org.steelworks.core.recipe.Overrides;
 import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.spec.EvaluationSpec;
 import org.steelworks.eval.journal.SampleJournal;
-import org.steelworks.ops.jobs.files.RunFolder;
-import org.steelworks.ops.jobs.files.RunRecipes;
+import org.steelworks.ops.run.files.RunFolder;
+import org.steelworks.ops.run.files.RunRecipes;
 
 /**
  * Files of an evaluation's job: {@code recipe.resolved.yaml}, {@code evaluation.yaml} with the checkpoint that was the newest

@@ -19,10 +19,10 @@ import org.apache.pekko.actor.typed.receptionist.Receptionist;
 import org.steelworks.core.id.RunId;
 import org.steelworks.core.id.WorkerId;
 import org.steelworks.core.io.Futures;
-import org.steelworks.ops.jobs.copy.RunCopies;
 import org.steelworks.ops.jobs.eval.EvalProtocol.Ended;
 import org.steelworks.ops.jobs.eval.EvalProtocol.Order;
 import org.steelworks.ops.jobs.eval.EvalProtocol.Why;
+import org.steelworks.ops.transfer.copy.RunCopies;
 
 /**
  * Has processes for evaluations on a node with the role {@code gpu}, as many as it has worker slots. Starting one blocks

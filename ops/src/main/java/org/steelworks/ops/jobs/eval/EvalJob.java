@@ -27,8 +27,8 @@ import org.steelworks.core.recipe.RecipeException;
 import org.steelworks.eval.journal.SampleJournal;
 import org.steelworks.ops.jobs.eval.EvalProtocol.Answered;
 import org.steelworks.ops.jobs.eval.ProcessPool.One;
-import org.steelworks.ops.jobs.files.RunNews;
-import org.steelworks.ops.jobs.scores.NextCheckpoint;
+import org.steelworks.ops.run.files.RunNews;
+import org.steelworks.ops.run.scores.NextCheckpoint;
 
 /**
  * A job of kind {@code eval}: has processes on the cluster's machines answer samples, and keeps each answer at once. States:

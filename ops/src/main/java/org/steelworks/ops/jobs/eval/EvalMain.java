@@ -32,9 +32,9 @@ import org.steelworks.eval.score.ScoreReport;
 import org.steelworks.eval.task.EvalTask;
 import org.steelworks.eval.task.Style;
 import org.steelworks.gpu.tensor.Placement;
-import org.steelworks.ops.jobs.files.RunRecipes;
-import org.steelworks.ops.jobs.finetune.EvalRewards;
-import org.steelworks.ops.jobs.scores.RunScores;
+import org.steelworks.ops.run.files.RunRecipes;
+import org.steelworks.ops.run.finetune.EvalRewards;
+import org.steelworks.ops.run.scores.RunScores;
 
 /**
  * A process that loads a model and answers samples, or writes the results of those that are answered, or verifies steps of a run.

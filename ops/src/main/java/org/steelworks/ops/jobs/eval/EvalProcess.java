@@ -11,9 +11,9 @@ import java.util.List;
 import java.util.function.Consumer;
 import org.steelworks.core.io.ChildProcess;
 import org.steelworks.core.io.Daemons;
-import org.steelworks.ops.jobs.machine.CudaDevices;
-import org.steelworks.ops.jobs.machine.NodeTokens;
-import org.steelworks.ops.jobs.machine.WorkerJvm;
+import org.steelworks.ops.platform.machine.CudaDevices;
+import org.steelworks.ops.platform.machine.NodeTokens;
+import org.steelworks.ops.platform.machine.WorkerJvm;
 
 /** An {@link EvalMain} that this process started, and that ends with it. Writing to it may block for a moment. */
 final class EvalProcess {

@@ -6,8 +6,8 @@ import java.time.Clock;
 import java.util.Optional;
 import org.steelworks.core.job.RunRequest;
 import org.steelworks.core.spec.EvaluationSpec;
-import org.steelworks.ops.jobs.scores.CheckpointSeries;
-import org.steelworks.ops.jobs.scores.NextCheckpoint;
+import org.steelworks.ops.run.scores.CheckpointSeries;
+import org.steelworks.ops.run.scores.NextCheckpoint;
 
 /** What a job scores, one after another: a single model, or a run's checkpoints as they appear. Blocks on the disk. */
 final class EvalTurns {

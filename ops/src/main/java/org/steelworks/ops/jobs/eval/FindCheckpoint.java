@@ -9,10 +9,10 @@ import org.steelworks.checkpoint.huggingface.PeftConfig;
 import org.steelworks.core.hub.StepName;
 import org.steelworks.core.id.JobId;
 import org.steelworks.core.io.Disk;
-import org.steelworks.ops.jobs.child.ChildTask;
-import org.steelworks.ops.jobs.child.TaskProgress;
-import org.steelworks.ops.jobs.history.JobReplay;
-import org.steelworks.ops.jobs.history.StepFiles;
+import org.steelworks.ops.platform.child.ChildTask;
+import org.steelworks.ops.platform.child.TaskProgress;
+import org.steelworks.ops.run.history.JobReplay;
+import org.steelworks.ops.run.history.StepFiles;
 
 /**
  * Finds and verifies the checkpoint that an evaluation scores. It replays the run if the model is named as {@code RUN@STEP}.

@@ -5,9 +5,9 @@ import java.nio.file.Path;
 import java.util.List;
 import org.steelworks.core.id.JobId;
 import org.steelworks.core.recipe.Recipe;
-import org.steelworks.ops.jobs.child.ChildTask;
-import org.steelworks.ops.jobs.child.TaskProgress;
-import org.steelworks.ops.jobs.verify.ReplayPlan;
+import org.steelworks.ops.platform.child.ChildTask;
+import org.steelworks.ops.platform.child.TaskProgress;
+import org.steelworks.ops.run.replay.ReplayPlan;
 
 /** Reads the ledger of the run that a job verifies, holds its checkpoints, and divides its steps into parts. */
 record PlanVerification(JobId job, Recipe recipe, Path dir) implements ChildTask<PlanVerification.Planned> {

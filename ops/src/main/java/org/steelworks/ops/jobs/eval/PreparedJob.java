@@ -13,8 +13,8 @@ import org.steelworks.core.io.Futures;
 import org.steelworks.core.job.RunCommand;
 import org.steelworks.core.job.RunRequest;
 import org.steelworks.core.job.RunUpdate;
-import org.steelworks.ops.jobs.child.ChildTask;
-import org.steelworks.ops.jobs.child.JobTasks;
+import org.steelworks.ops.platform.child.ChildTask;
+import org.steelworks.ops.platform.child.JobTasks;
 
 /** Runs a task in a child process, and then hands all commands to the job that is made from its result. */
 final class PreparedJob extends AbstractBehavior<PreparedJob.Message> {

@@ -33,9 +33,9 @@ import org.steelworks.ops.jobs.eval.EvalProtocol.Ready;
 import org.steelworks.ops.jobs.eval.EvalProtocol.Report;
 import org.steelworks.ops.jobs.eval.EvalProtocol.Why;
 import org.steelworks.ops.jobs.eval.ProcessPool.One;
-import org.steelworks.ops.jobs.files.CleaningEvents;
-import org.steelworks.ops.jobs.files.RunLog;
-import org.steelworks.ops.jobs.files.RunNews;
+import org.steelworks.ops.run.files.CleaningEvents;
+import org.steelworks.ops.run.files.RunLog;
+import org.steelworks.ops.run.files.RunNews;
 
 /**
  * A job whose work is done by processes on the cluster's machines, an {@link ProcessPool}: it has them started, hears of them, and

@@ -28,12 +28,12 @@ import org.steelworks.core.job.RunRequest;
 import org.steelworks.core.job.RunUpdate;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
-import org.steelworks.ops.jobs.copy.RunFilesHost;
 import org.steelworks.ops.jobs.eval.ProcessPool.One;
-import org.steelworks.ops.jobs.files.RunNews;
-import org.steelworks.ops.jobs.finetune.ReferencePass;
-import org.steelworks.ops.jobs.finetune.ReferenceScorer;
-import org.steelworks.ops.jobs.finetune.ScoreFile;
+import org.steelworks.ops.run.files.RunNews;
+import org.steelworks.ops.run.finetune.ReferencePass;
+import org.steelworks.ops.run.finetune.ReferenceScorer;
+import org.steelworks.ops.run.finetune.ScoreFile;
+import org.steelworks.ops.transfer.copy.RunFilesHost;
 
 /**
  * Has processes on the GPU nodes score the pairs of a DPO run. Each pair has a pass of its own, and all processes have the same weights

@@ -9,7 +9,7 @@ import java.util.Arrays;
 import java.util.Base64;
 import java.util.Optional;
 import java.util.function.Consumer;
-import org.steelworks.ops.jobs.finetune.ReferenceScorer;
+import org.steelworks.ops.run.finetune.ReferenceScorer;
 
 /**
  * What an {@link EvalMain} does for DPO's reference pass. It takes the place of the recipe in an order, because the node may have none

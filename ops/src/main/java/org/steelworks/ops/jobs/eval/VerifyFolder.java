@@ -12,11 +12,11 @@ import org.steelworks.core.id.JobId;
 import org.steelworks.core.recipe.Overrides;
 import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.spec.VerificationSpec;
-import org.steelworks.ops.jobs.files.RunFolder;
-import org.steelworks.ops.jobs.files.RunRecipes;
-import org.steelworks.ops.jobs.verify.LedgerReplay;
-import org.steelworks.ops.jobs.verify.ReplayPlan;
-import org.steelworks.ops.jobs.verify.VerifiedPart;
+import org.steelworks.ops.run.files.RunFolder;
+import org.steelworks.ops.run.files.RunRecipes;
+import org.steelworks.ops.run.replay.LedgerReplay;
+import org.steelworks.ops.run.replay.ReplayPlan;
+import org.steelworks.ops.run.replay.VerifiedPart;
 
 /**
  * Files of a verification's job: {@code recipe.resolved.yaml}, {@code verification.yaml} with the last step as it was at the

@@ -18,10 +18,10 @@ import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.ops.jobs.eval.EvalProtocol.Answered;
 import org.steelworks.ops.jobs.eval.ProcessPool.One;
-import org.steelworks.ops.jobs.files.RunNews;
-import org.steelworks.ops.jobs.verify.ReplayPlan.Part;
-import org.steelworks.ops.jobs.verify.VerifiedPart;
-import org.steelworks.ops.jobs.verify.VerifyTracker;
+import org.steelworks.ops.run.files.RunNews;
+import org.steelworks.ops.run.replay.ReplayPlan.Part;
+import org.steelworks.ops.run.replay.VerifiedPart;
+import org.steelworks.ops.run.replay.VerifyTracker;
 
 /**
  * A job of kind {@code verify}: has processes on the cluster's machines compute parts of a run's steps again and compare them with

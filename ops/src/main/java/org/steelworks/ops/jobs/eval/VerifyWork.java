@@ -11,9 +11,9 @@ import java.util.function.Consumer;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.spec.VerificationSpec;
 import org.steelworks.ops.jobs.eval.EvalMain.Ask;
-import org.steelworks.ops.jobs.verify.LedgerReplay;
-import org.steelworks.ops.jobs.verify.Replay;
-import org.steelworks.ops.jobs.verify.VerifiedPart;
+import org.steelworks.ops.run.replay.LedgerReplay;
+import org.steelworks.ops.run.replay.Replay;
+import org.steelworks.ops.run.replay.VerifiedPart;
 
 /** What an {@link EvalMain} does for a verification: it computes parts of a run's steps again, one after another. */
 record VerifyWork(VerificationSpec spec, Consumer<String> answers) {

@@ -27,10 +27,10 @@ import org.steelworks.core.job.RunUpdate;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.spec.RunKind;
-import org.steelworks.ops.jobs.child.ChildTasks;
-import org.steelworks.ops.jobs.files.CleaningEvents;
-import org.steelworks.ops.jobs.files.RunLog;
-import org.steelworks.ops.jobs.files.RunNews;
+import org.steelworks.ops.platform.child.ChildTasks;
+import org.steelworks.ops.run.files.CleaningEvents;
+import org.steelworks.ops.run.files.RunLog;
+import org.steelworks.ops.run.files.RunNews;
 
 /**
  * A job of kind {@code pipeline}: submits each stage as a job of its own when the one before has succeeded, and ends as its last

@@ -9,7 +9,7 @@ import org.steelworks.core.recipe.Overrides;
 import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.recipe.RecipeException;
 import org.steelworks.core.spec.RunKind;
-import org.steelworks.ops.jobs.files.RunRecipes;
+import org.steelworks.ops.run.files.RunRecipes;
 
 /** The stages of a pipeline, counted from 0: where their files are, and their recipes once the stage before has ended. */
 public final class PipelineStages {

@@ -1,8 +1,8 @@
 package org.steelworks.ops.jobs.pipeline;
 
 import java.util.List;
-import org.steelworks.ops.jobs.child.ChildTask;
-import org.steelworks.ops.jobs.child.TaskProgress;
+import org.steelworks.ops.platform.child.ChildTask;
+import org.steelworks.ops.platform.child.TaskProgress;
 
 /** Resolves the recipe of a stage, which reads the model of the stage before. */
 record StageText(PipelineStages stages, int stage) implements ChildTask<String> {

@@ -22,10 +22,10 @@ import org.steelworks.data.read.unit.DurableStore;
 import org.steelworks.data.read.unit.Unit;
 import org.steelworks.data.read.unit.UnitFolder;
 import org.steelworks.data.read.unit.UnitStore;
-import org.steelworks.ops.jobs.child.ChildTask;
-import org.steelworks.ops.jobs.child.JobTasks;
-import org.steelworks.ops.jobs.child.TaskAborted;
-import org.steelworks.ops.jobs.child.TaskProgress;
+import org.steelworks.ops.platform.child.ChildTask;
+import org.steelworks.ops.platform.child.JobTasks;
+import org.steelworks.ops.platform.child.TaskAborted;
+import org.steelworks.ops.platform.child.TaskProgress;
 
 /**
  * The steps of a {@code prepare} job, done in child processes. The reports that they return hold only the totals.

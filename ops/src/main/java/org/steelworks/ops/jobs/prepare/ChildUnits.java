@@ -8,11 +8,11 @@ import java.util.function.LongConsumer;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.steelworks.data.clean.actor.UnitProcesses;
 import org.steelworks.data.clean.actor.UnitWork;
-import org.steelworks.ops.jobs.child.ChildTask;
-import org.steelworks.ops.jobs.child.ChildTasks;
-import org.steelworks.ops.jobs.child.TaskListener;
-import org.steelworks.ops.jobs.child.TaskProgress;
-import org.steelworks.ops.jobs.child.TaskSettings;
+import org.steelworks.ops.platform.child.ChildTask;
+import org.steelworks.ops.platform.child.ChildTasks;
+import org.steelworks.ops.platform.child.TaskListener;
+import org.steelworks.ops.platform.child.TaskProgress;
+import org.steelworks.ops.platform.child.TaskSettings;
 
 /** Runs the units of a control node in child processes, within the limits of {@code steel.tasks.unit}. */
 public final class ChildUnits implements UnitProcesses {

@@ -31,10 +31,10 @@ import org.steelworks.data.clean.flow.PrepareProgress;
 import org.steelworks.data.clean.flow.PrepareReport;
 import org.steelworks.data.clean.flow.PrepareSpec;
 import org.steelworks.data.clean.flow.ProgressListener;
-import org.steelworks.ops.jobs.child.JobTasks;
-import org.steelworks.ops.jobs.files.CleaningEvents;
-import org.steelworks.ops.jobs.files.RunLog;
-import org.steelworks.ops.jobs.files.RunNews;
+import org.steelworks.ops.platform.child.JobTasks;
+import org.steelworks.ops.run.files.CleaningEvents;
+import org.steelworks.ops.run.files.RunLog;
+import org.steelworks.ops.run.files.RunNews;
 
 /**
  * A job of kind {@code prepare}: plans it, has the cluster's data nodes do the units, tells the scheduler how far it is and

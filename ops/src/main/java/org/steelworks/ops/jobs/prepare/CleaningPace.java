@@ -5,7 +5,7 @@ import org.steelworks.core.job.JobView;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.data.clean.flow.PrepareProgress;
-import org.steelworks.ops.jobs.files.Eta;
+import org.steelworks.ops.run.files.Eta;
 
 /** How fast a cleaning is: measures from the first progress on, so that what an earlier run did is not counted. */
 final class CleaningPace {

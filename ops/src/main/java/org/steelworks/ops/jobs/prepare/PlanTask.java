@@ -13,10 +13,10 @@ import org.steelworks.data.clean.recipe.RecipeText;
 import org.steelworks.data.read.format.RawFormat;
 import org.steelworks.data.read.record.TextField;
 import org.steelworks.data.read.unit.TextFiles;
-import org.steelworks.ops.jobs.child.ChildTask;
-import org.steelworks.ops.jobs.child.TaskProgress;
-import org.steelworks.ops.jobs.s3.FetchInputs;
-import org.steelworks.ops.jobs.s3.S3Input;
+import org.steelworks.ops.platform.child.ChildTask;
+import org.steelworks.ops.platform.child.TaskProgress;
+import org.steelworks.ops.remote.s3.FetchInputs;
+import org.steelworks.ops.remote.s3.S3Input;
 
 /**
  * Reads the operator recipe of a {@code prepare} job and plans its units. The units are sent as parts, because their list may

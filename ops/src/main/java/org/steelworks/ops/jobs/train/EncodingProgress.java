@@ -4,8 +4,8 @@ import java.nio.file.Path;
 import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.data.finetune.example.RowsProgress;
-import org.steelworks.ops.jobs.child.TaskProgress;
-import org.steelworks.ops.jobs.finetune.TuningRun;
+import org.steelworks.ops.platform.child.TaskProgress;
+import org.steelworks.ops.run.finetune.TuningRun;
 
 /** Reports the encoding of a job's examples once per second. */
 final class EncodingProgress implements RowsProgress {

@@ -14,8 +14,8 @@ import org.steelworks.core.job.RunUpdate;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.run.RunCoordinator;
-import org.steelworks.ops.jobs.health.ActorHealth;
-import org.steelworks.ops.jobs.verify.ReplayStage;
+import org.steelworks.ops.platform.health.ActorHealth;
+import org.steelworks.ops.run.replay.ReplayStage;
 
 /**
  * Stands in for the coordinator of a fork whose workers first replay steps of the parent. It starts one coordinator for each

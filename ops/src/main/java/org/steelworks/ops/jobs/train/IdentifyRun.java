@@ -10,13 +10,13 @@ import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.data.growth.DataRecord;
 import org.steelworks.data.shard.ShardListing;
-import org.steelworks.ops.jobs.child.ChildTask;
-import org.steelworks.ops.jobs.child.TaskProgress;
-import org.steelworks.ops.jobs.data.RunDataState;
-import org.steelworks.ops.jobs.files.FolderRecipe;
-import org.steelworks.ops.jobs.files.RunFolder;
-import org.steelworks.ops.jobs.files.RunRecipes;
-import org.steelworks.ops.jobs.history.RunOrigin;
+import org.steelworks.ops.platform.child.ChildTask;
+import org.steelworks.ops.platform.child.TaskProgress;
+import org.steelworks.ops.run.data.RunDataState;
+import org.steelworks.ops.run.files.FolderRecipe;
+import org.steelworks.ops.run.files.RunFolder;
+import org.steelworks.ops.run.files.RunRecipes;
+import org.steelworks.ops.run.history.RunOrigin;
 
 /**
  * Hashes a run's starting model and tokenizer, and checks that its folder belongs to the same recipe.

@@ -14,15 +14,15 @@ import org.steelworks.core.reason.Reason;
 import org.steelworks.core.recipe.KeptInputs;
 import org.steelworks.core.run.machine.RunNotice;
 import org.steelworks.core.spec.CheckpointSpec;
-import org.steelworks.ops.jobs.child.JobTasks;
-import org.steelworks.ops.jobs.files.RunFiles;
-import org.steelworks.ops.jobs.files.RunNews;
-import org.steelworks.ops.jobs.inputs.InputCheck;
-import org.steelworks.ops.jobs.mirror.Mirror;
-import org.steelworks.ops.jobs.mirror.MirrorWriter;
-import org.steelworks.ops.jobs.mirror.RestoreRun;
-import org.steelworks.ops.jobs.mirror.RunMirror;
-import org.steelworks.ops.jobs.s3.S3Settings;
+import org.steelworks.ops.platform.child.JobTasks;
+import org.steelworks.ops.remote.s3.S3Settings;
+import org.steelworks.ops.run.files.RunFiles;
+import org.steelworks.ops.run.files.RunNews;
+import org.steelworks.ops.run.inputs.InputCheck;
+import org.steelworks.ops.transfer.mirror.Mirror;
+import org.steelworks.ops.transfer.mirror.MirrorWriter;
+import org.steelworks.ops.transfer.mirror.RestoreRun;
+import org.steelworks.ops.transfer.mirror.RunMirror;
 
 /** Connects a training job to its {@code checkpoint.mirror}. Without one, it does nothing. */
 final class JobMirror implements Consumer<RunNews> {

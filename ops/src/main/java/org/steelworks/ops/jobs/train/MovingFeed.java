@@ -10,7 +10,7 @@ import org.steelworks.core.reason.Reason;
 import org.steelworks.core.run.RunFeed;
 import org.steelworks.data.feed.RunFeeder;
 import org.steelworks.data.feed.ShardSupervisor;
-import org.steelworks.ops.jobs.data.RunDataState;
+import org.steelworks.ops.run.data.RunDataState;
 
 /** The feed of a run as its coordinator sees it, whichever node it is on. Any thread. */
 final class MovingFeed implements RunFeed {

@@ -7,16 +7,16 @@ import org.steelworks.core.generation.Arithmetic;
 import org.steelworks.core.id.JobId;
 import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.spec.RunSpec;
-import org.steelworks.ops.jobs.child.ChildTask;
-import org.steelworks.ops.jobs.child.TaskProgress;
-import org.steelworks.ops.jobs.files.FolderRecipe;
-import org.steelworks.ops.jobs.files.RunRecipes;
-import org.steelworks.ops.jobs.finetune.ReferencePass;
-import org.steelworks.ops.jobs.finetune.TuningRun;
-import org.steelworks.ops.jobs.history.JobReplay;
-import org.steelworks.ops.jobs.history.RunOrigin;
-import org.steelworks.ops.jobs.s3.FetchInputs;
-import org.steelworks.ops.jobs.s3.S3Input;
+import org.steelworks.ops.platform.child.ChildTask;
+import org.steelworks.ops.platform.child.TaskProgress;
+import org.steelworks.ops.remote.s3.FetchInputs;
+import org.steelworks.ops.remote.s3.S3Input;
+import org.steelworks.ops.run.files.FolderRecipe;
+import org.steelworks.ops.run.files.RunRecipes;
+import org.steelworks.ops.run.finetune.ReferencePass;
+import org.steelworks.ops.run.finetune.TuningRun;
+import org.steelworks.ops.run.history.JobReplay;
+import org.steelworks.ops.run.history.RunOrigin;
 
 /**
  * Fills a run's folder with its starting model and its encoded examples. It may be repeated after it was killed.

@@ -8,7 +8,7 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
-import org.steelworks.ops.jobs.files.CheckpointScrub;
+import org.steelworks.ops.run.files.CheckpointScrub;
 
 /** Has a run's checkpoints read from time to time while it trains. Blocks on the disk: spawn on the blocking dispatcher. */
 final class Scrubber {

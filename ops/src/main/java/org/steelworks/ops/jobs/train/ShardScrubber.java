@@ -10,8 +10,8 @@ import org.apache.pekko.actor.typed.javadsl.Receive;
 import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
 import org.steelworks.core.io.Futures;
 import org.steelworks.data.feed.RunFeeder;
-import org.steelworks.ops.jobs.files.RunFiles;
-import org.steelworks.ops.jobs.files.ShardTrust;
+import org.steelworks.ops.run.files.RunFiles;
+import org.steelworks.ops.run.files.ShardTrust;
 
 /** Has a run's shards hashed again while it trains, slowly and one at a time, and rests between two passes. */
 final class ShardScrubber extends AbstractBehavior<ShardScrubber.Command> {

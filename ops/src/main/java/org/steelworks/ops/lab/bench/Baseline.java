@@ -4,7 +4,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
-import org.steelworks.ops.jobs.machine.WorkerJvm;
+import org.steelworks.ops.platform.machine.WorkerJvm;
 
 /** How the baseline is run. */
 public enum Baseline {

@@ -13,7 +13,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import org.steelworks.core.io.Disk;
 import org.steelworks.data.read.RawFile;
-import org.steelworks.ops.jobs.corpus.QuickstartCorpus;
+import org.steelworks.ops.examples.QuickstartCorpus;
 
 /**
  * Documents to measure with: Chinese and English prose, exercises and programs, with the blemishes of real data.

@@ -23,7 +23,7 @@ import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.recipe.ModelConfigReader;
 import org.steelworks.core.spec.FeedForwardSpec;
 import org.steelworks.core.spec.ModelSpec;
-import org.steelworks.ops.jobs.machine.WorkerJvm;
+import org.steelworks.ops.platform.machine.WorkerJvm;
 
 /**
  * The gradient exchange between worker processes of one machine: a media driver as the node has it, and one process per

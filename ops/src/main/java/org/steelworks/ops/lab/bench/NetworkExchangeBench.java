@@ -12,8 +12,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.function.Consumer;
-import org.steelworks.ops.jobs.machine.WorkerJvm;
 import org.steelworks.ops.lab.Lab;
+import org.steelworks.ops.platform.machine.WorkerJvm;
 
 /**
  * The gradient exchange between lab machines with one worker each: in plain text, encrypted, and with Gloo over the same link. Needs

@@ -10,7 +10,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.steelworks.core.io.ChildProcess;
-import org.steelworks.ops.jobs.machine.WorkerJvm;
+import org.steelworks.ops.platform.machine.WorkerJvm;
 
 /** {@code steel serve} in a process of its own, on a free port of this machine. It ends with {@link #close}, and with this process. */
 final class ServerProcess implements AutoCloseable {

@@ -14,7 +14,7 @@ import org.steelworks.core.model.ParameterInit;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.tensor.DType;
 import org.steelworks.eval.inference.ModelFolder;
-import org.steelworks.ops.jobs.export.GgufFiles;
+import org.steelworks.ops.run.export.GgufFiles;
 
 /** A model as training begins with it, in a folder that other programs load too: how fast it is does not depend on its weights. */
 final class UntrainedFolder {

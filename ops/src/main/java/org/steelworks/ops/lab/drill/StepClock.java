@@ -7,7 +7,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import org.steelworks.ops.jobs.curves.MetricsTail;
+import org.steelworks.ops.run.curves.MetricsTail;
 
 /** When each step of a run was first seen in its metrics. Used by one thread. */
 public final class StepClock {

@@ -11,13 +11,13 @@ import org.steelworks.core.job.JobInputs;
 import org.steelworks.core.job.JobOwner;
 import org.steelworks.core.job.JobView;
 import org.steelworks.core.s3.S3Cache;
-import org.steelworks.ops.jobs.child.ChildTask;
-import org.steelworks.ops.jobs.child.ChildTasks;
-import org.steelworks.ops.jobs.hub.HubSettings;
-import org.steelworks.ops.jobs.inputs.InputCheck;
-import org.steelworks.ops.jobs.s3.S3Credentials;
-import org.steelworks.ops.jobs.upload.UploadSettings;
-import org.steelworks.ops.jobs.upload.UploadStore;
+import org.steelworks.ops.platform.child.ChildTask;
+import org.steelworks.ops.platform.child.ChildTasks;
+import org.steelworks.ops.remote.hub.HubSettings;
+import org.steelworks.ops.remote.s3.S3Credentials;
+import org.steelworks.ops.run.files.UploadId;
+import org.steelworks.ops.run.inputs.InputCheck;
+import org.steelworks.ops.transfer.upload.UploadStore;
 
 /** Works out what a token below the role admin may use on this node. Thread-safe. */
 public final class Access {
@@ -84,7 +84,7 @@ public final class Access {
     private Set<Path> closed(List<Path> listed) {
         List<Path> closed = new ArrayList<>(List.of(settings.jobsDir(), hub.cache()));
         closed.removeAll(listed);
-        closed.add(settings.jobsDir().resolve(UploadSettings.FOLDER));
+        closed.add(settings.jobsDir().resolve(UploadId.FOLDER));
         closed.addAll(SYSTEM);
         closed.addAll(settings.secrets());
         closed.addAll(hub.tokenFiles());

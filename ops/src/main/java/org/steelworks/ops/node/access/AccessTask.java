@@ -2,10 +2,10 @@ package org.steelworks.ops.node.access;
 
 import java.nio.file.Path;
 import java.util.List;
-import org.steelworks.ops.jobs.child.ChildTask;
-import org.steelworks.ops.jobs.child.TaskProgress;
-import org.steelworks.ops.jobs.hub.HubSettings;
-import org.steelworks.ops.jobs.inputs.Input;
+import org.steelworks.ops.platform.child.ChildTask;
+import org.steelworks.ops.platform.child.TaskProgress;
+import org.steelworks.ops.remote.hub.HubSettings;
+import org.steelworks.ops.run.inputs.Input;
 
 /**
  * One check of a token's access, in a child process. The hub is asked afterwards by the node, so that a slow hub occupies no child.

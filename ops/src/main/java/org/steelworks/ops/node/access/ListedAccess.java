@@ -5,8 +5,8 @@ import java.nio.file.Path;
 import java.util.List;
 import org.steelworks.core.job.JobInputs;
 import org.steelworks.core.s3.S3Url;
-import org.steelworks.ops.jobs.inputs.Input;
-import org.steelworks.ops.jobs.inputs.InputCheck;
+import org.steelworks.ops.run.inputs.Input;
+import org.steelworks.ops.run.inputs.InputCheck;
 
 /**
  * Judges the inputs of a job that starts by the list that it was accepted with.

@@ -9,13 +9,13 @@ import java.util.function.Supplier;
 import org.slf4j.LoggerFactory;
 import org.steelworks.core.recipe.RecipeException;
 import org.steelworks.core.recipe.RecipeUse;
-import org.steelworks.ops.jobs.child.TaskProgress;
-import org.steelworks.ops.jobs.hub.HubSettings;
-import org.steelworks.ops.jobs.inputs.Input;
-import org.steelworks.ops.jobs.inputs.InputCheck;
-import org.steelworks.ops.jobs.inputs.InputResolver;
-import org.steelworks.ops.jobs.inputs.InvalidInput;
 import org.steelworks.ops.node.access.AccessRefused.Kind;
+import org.steelworks.ops.platform.child.TaskProgress;
+import org.steelworks.ops.remote.hub.HubSettings;
+import org.steelworks.ops.run.inputs.Input;
+import org.steelworks.ops.run.inputs.InputCheck;
+import org.steelworks.ops.run.inputs.InputResolver;
+import org.steelworks.ops.run.inputs.InvalidInput;
 
 /** Judges the inputs of a recipe by the rights of the token that submits it. */
 final class RecipeAccess implements InputCheck {

@@ -7,8 +7,8 @@ import java.util.Optional;
 import org.steelworks.core.hub.HubName;
 import org.steelworks.core.s3.S3Cache;
 import org.steelworks.core.s3.S3Url;
-import org.steelworks.ops.jobs.inputs.Input;
-import org.steelworks.ops.jobs.inputs.InputCheck;
+import org.steelworks.ops.run.inputs.Input;
+import org.steelworks.ops.run.inputs.InputCheck;
 
 /**
  * Judges what the files of a restored run lead to. Data that was added to the run is not among the job's listed inputs, so the read roots

@@ -3,10 +3,10 @@ package org.steelworks.ops.node.access;
 import java.io.IOException;
 import java.nio.file.Path;
 import org.steelworks.core.job.JobInputs;
-import org.steelworks.ops.jobs.child.ChildTask;
-import org.steelworks.ops.jobs.child.TaskProgress;
-import org.steelworks.ops.jobs.hub.HubSettings;
-import org.steelworks.ops.jobs.inputs.InputResolver;
+import org.steelworks.ops.platform.child.ChildTask;
+import org.steelworks.ops.platform.child.TaskProgress;
+import org.steelworks.ops.remote.hub.HubSettings;
+import org.steelworks.ops.run.inputs.InputResolver;
 
 /** Resolves the recipe of a job that starts, and throws an {@link IOException} if it leads to an input that is not listed. */
 record StartCheck(String recipe, Path dir, ListedAccess listed, HubSettings hub) implements ChildTask<JobInputs> {

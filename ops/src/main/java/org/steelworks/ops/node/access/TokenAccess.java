@@ -12,11 +12,11 @@ import org.steelworks.core.hub.HubName;
 import org.steelworks.core.recipe.RecipeUse;
 import org.steelworks.core.s3.S3Cache;
 import org.steelworks.core.s3.S3Url;
-import org.steelworks.ops.jobs.child.ChildTasks;
-import org.steelworks.ops.jobs.hub.Hub;
-import org.steelworks.ops.jobs.hub.HubSettings;
-import org.steelworks.ops.jobs.inputs.Input;
 import org.steelworks.ops.node.access.AccessRefused.Kind;
+import org.steelworks.ops.platform.child.ChildTasks;
+import org.steelworks.ops.remote.hub.Hub;
+import org.steelworks.ops.remote.hub.HubSettings;
+import org.steelworks.ops.run.inputs.Input;
 
 /**
  * What one token below the role admin may use. For one request and one thread. Its methods block on the disk and the hub, and throw

@@ -6,7 +6,7 @@ import java.util.stream.Stream;
 import org.steelworks.core.html.Html;
 import org.steelworks.core.id.JobId;
 import org.steelworks.core.reward.RewardFunction.Verdict;
-import org.steelworks.ops.jobs.files.Completions;
+import org.steelworks.ops.run.files.Completions;
 
 /** What a model that learns from rewards answered in a step, with a choice of step and verdict. */
 final class AnswersSection {

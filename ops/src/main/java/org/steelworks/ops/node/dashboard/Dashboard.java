@@ -28,13 +28,8 @@ import org.steelworks.core.io.Resources;
 import org.steelworks.core.job.JobView;
 import org.steelworks.core.recipe.RecipeException;
 import org.steelworks.core.spec.RunKind;
-import org.steelworks.ops.jobs.curves.LineChart;
 import org.steelworks.ops.jobs.eval.EvalScores;
 import org.steelworks.ops.jobs.eval.VerifyFolder;
-import org.steelworks.ops.jobs.files.Completions;
-import org.steelworks.ops.jobs.scores.ScoreCurve;
-import org.steelworks.ops.jobs.scores.ScoresFile;
-import org.steelworks.ops.jobs.verify.VerifiedPart;
 import org.steelworks.ops.node.http.Answers;
 import org.steelworks.ops.node.http.Call;
 import org.steelworks.ops.node.http.Endpoint;
@@ -48,6 +43,11 @@ import org.steelworks.ops.node.http.Tokens;
 import org.steelworks.ops.node.status.ClusterSnapshot;
 import org.steelworks.ops.node.status.ClusterStateSource;
 import org.steelworks.ops.node.status.RunEvent;
+import org.steelworks.ops.run.curves.LineChart;
+import org.steelworks.ops.run.files.Completions;
+import org.steelworks.ops.run.replay.VerifiedPart;
+import org.steelworks.ops.run.scores.ScoreCurve;
+import org.steelworks.ops.run.scores.ScoresFile;
 
 /**
  * The pages. Rendered on the server from the same state that the API shows; a page keeps itself up to date by fetching

@@ -4,8 +4,8 @@ import java.util.Comparator;
 import java.util.List;
 import org.steelworks.core.html.Html;
 import org.steelworks.core.job.JobView;
-import org.steelworks.ops.jobs.curves.LineChart;
 import org.steelworks.ops.node.status.ClusterSnapshot;
+import org.steelworks.ops.run.curves.LineChart;
 
 /** The forks of a run as a tree, and the forms to fork it and to compare it. */
 record ForksSection(Html html, Words words) {

@@ -10,12 +10,12 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.steelworks.core.html.Html;
 import org.steelworks.core.node.ClusterView;
-import org.steelworks.ops.jobs.machine.ByteSize;
-import org.steelworks.ops.jobs.machine.NodeFigures;
 import org.steelworks.ops.node.status.BuildRule;
 import org.steelworks.ops.node.status.ClusterSnapshot;
 import org.steelworks.ops.node.status.KnownNode;
 import org.steelworks.ops.node.status.WorkerView;
+import org.steelworks.ops.platform.machine.ByteSize;
+import org.steelworks.ops.platform.machine.NodeFigures;
 
 /** Members of the cluster with what their nodes read of their machines. */
 record MembersSection(Html html, Words words, Sections sections) {

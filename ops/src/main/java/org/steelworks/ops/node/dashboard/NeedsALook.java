@@ -1,8 +1,8 @@
 package org.steelworks.ops.node.dashboard;
 
 import org.steelworks.core.node.ClusterView;
-import org.steelworks.ops.jobs.health.ActorView;
 import org.steelworks.ops.node.status.WorkerView;
+import org.steelworks.ops.platform.health.ActorView;
 
 /** What somebody who sees few of many should see first. */
 final class NeedsALook {

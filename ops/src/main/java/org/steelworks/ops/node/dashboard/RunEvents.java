@@ -17,9 +17,9 @@ import java.util.Collections;
 import java.util.List;
 import org.steelworks.core.job.JobView;
 import org.steelworks.core.reason.Reason;
-import org.steelworks.ops.jobs.files.ReasonJson;
 import org.steelworks.ops.node.status.ClusterSnapshot;
 import org.steelworks.ops.node.status.RunEvent;
+import org.steelworks.ops.run.files.ReasonJson;
 
 /** What happened to a run: the newest from the board, what is older from the end of its {@code events.jsonl}. */
 final class RunEvents {

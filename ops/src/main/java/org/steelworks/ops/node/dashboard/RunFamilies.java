@@ -13,10 +13,10 @@ import org.steelworks.core.job.JobView;
 import org.steelworks.core.recipe.RecipeException;
 import org.steelworks.core.recipe.RecipeReader;
 import org.steelworks.core.spec.ForkSpec;
-import org.steelworks.ops.jobs.files.FolderRecipe;
-import org.steelworks.ops.jobs.files.RunFolder;
-import org.steelworks.ops.jobs.history.RunComparison;
 import org.steelworks.ops.node.status.ClusterSnapshot;
+import org.steelworks.ops.run.files.FolderRecipe;
+import org.steelworks.ops.run.files.RunFolder;
+import org.steelworks.ops.run.history.RunComparison;
 
 /** What pages show of related runs, kept between their frequent refreshes. Thread-safe; blocks on the disk. */
 final class RunFamilies {

@@ -9,16 +9,16 @@ import org.steelworks.core.html.Html;
 import org.steelworks.core.job.JobState;
 import org.steelworks.core.job.JobView;
 import org.steelworks.core.spec.RunKind;
-import org.steelworks.ops.jobs.curves.LineChart;
-import org.steelworks.ops.jobs.curves.StepMetrics;
-import org.steelworks.ops.jobs.files.Completions;
-import org.steelworks.ops.jobs.files.Eta;
-import org.steelworks.ops.jobs.scores.ScoreCurve;
-import org.steelworks.ops.jobs.verify.VerifiedPart;
 import org.steelworks.ops.node.metrics.OperatorCounts;
 import org.steelworks.ops.node.status.ClusterSnapshot;
 import org.steelworks.ops.node.status.RunEvent;
 import org.steelworks.ops.node.status.WorkerView;
+import org.steelworks.ops.run.curves.LineChart;
+import org.steelworks.ops.run.curves.StepMetrics;
+import org.steelworks.ops.run.files.Completions;
+import org.steelworks.ops.run.files.Eta;
+import org.steelworks.ops.run.replay.VerifiedPart;
+import org.steelworks.ops.run.scores.ScoreCurve;
 
 /** One run: how far it is, its curves, its generations and recoveries, its workers, what happened. */
 final class RunPage {

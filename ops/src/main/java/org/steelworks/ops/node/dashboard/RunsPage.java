@@ -10,10 +10,10 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.steelworks.core.html.Html;
 import org.steelworks.core.job.JobView;
-import org.steelworks.ops.jobs.curves.LineChart;
-import org.steelworks.ops.jobs.curves.Metric;
-import org.steelworks.ops.jobs.curves.StepMetrics;
-import org.steelworks.ops.jobs.history.RunComparison;
+import org.steelworks.ops.run.curves.LineChart;
+import org.steelworks.ops.run.curves.Metric;
+import org.steelworks.ops.run.curves.StepMetrics;
+import org.steelworks.ops.run.history.RunComparison;
 
 /** Training runs side by side: their curves in one chart, where their ledgers differ, and the recipe keys that differ. */
 record RunsPage(Html html, Words words, List<JobView> jobs) {

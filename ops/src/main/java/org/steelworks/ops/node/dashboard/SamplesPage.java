@@ -2,8 +2,8 @@ package org.steelworks.ops.node.dashboard;
 
 import org.steelworks.core.html.Html;
 import org.steelworks.core.job.JobView;
-import org.steelworks.ops.jobs.history.Sample;
 import org.steelworks.ops.node.http.HistoryRoutes;
+import org.steelworks.ops.run.history.Sample;
 
 /** The samples that a step trained on. */
 final class SamplesPage {

@@ -8,12 +8,12 @@ import java.util.stream.Stream;
 import org.steelworks.core.html.Html;
 import org.steelworks.core.job.JobView;
 import org.steelworks.core.reason.Reason;
-import org.steelworks.ops.jobs.files.Eta;
-import org.steelworks.ops.jobs.health.ActorView;
 import org.steelworks.ops.node.status.ClusterSnapshot;
 import org.steelworks.ops.node.status.RunEvent;
 import org.steelworks.ops.node.status.RunFacts;
 import org.steelworks.ops.node.status.WorkerView;
+import org.steelworks.ops.platform.health.ActorView;
+import org.steelworks.ops.run.files.Eta;
 
 /** The sections that several pages show. Each has an id and is replaced as a whole when it changes. */
 record Sections(Html html, Words words) {

@@ -19,11 +19,11 @@ import org.steelworks.core.io.Daemons;
 import org.steelworks.core.io.Futures;
 import org.steelworks.core.io.Resources;
 import org.steelworks.core.job.JobScheduler;
-import org.steelworks.ops.jobs.upload.Uploads;
 import org.steelworks.ops.node.access.Access;
 import org.steelworks.ops.node.metrics.Meters;
 import org.steelworks.ops.node.status.ClusterSnapshot;
 import org.steelworks.ops.node.status.ClusterStateSource;
+import org.steelworks.ops.transfer.upload.Uploads;
 
 /**
  * The API under {@code /api/v1}, and what probes and scrapers ask. {@code openapi.json} describes exactly these routes; a

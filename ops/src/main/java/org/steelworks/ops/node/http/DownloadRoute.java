@@ -27,14 +27,14 @@ import org.steelworks.core.digest.Digest128;
 import org.steelworks.core.job.JobScheduler;
 import org.steelworks.core.job.JobView;
 import org.steelworks.core.tensor.DType;
-import org.steelworks.ops.jobs.download.DownloadProtocol;
-import org.steelworks.ops.jobs.download.DownloadProtocol.Answer;
-import org.steelworks.ops.jobs.download.DownloadProtocol.Block;
-import org.steelworks.ops.jobs.download.DownloadProtocol.Opened;
-import org.steelworks.ops.jobs.download.DownloadProtocol.Pending;
-import org.steelworks.ops.jobs.download.DownloadProtocol.Refused;
-import org.steelworks.ops.jobs.export.ExportDetails;
 import org.steelworks.ops.node.status.ClusterStateSource;
+import org.steelworks.ops.run.export.ExportDetails;
+import org.steelworks.ops.transfer.download.DownloadProtocol;
+import org.steelworks.ops.transfer.download.DownloadProtocol.Answer;
+import org.steelworks.ops.transfer.download.DownloadProtocol.Block;
+import org.steelworks.ops.transfer.download.DownloadProtocol.Opened;
+import org.steelworks.ops.transfer.download.DownloadProtocol.Pending;
+import org.steelworks.ops.transfer.download.DownloadProtocol.Refused;
 
 /** Streams a job's model or results as a tar archive, to the job's owner and to operators. */
 public final class DownloadRoute {

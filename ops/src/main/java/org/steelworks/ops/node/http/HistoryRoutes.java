@@ -16,10 +16,10 @@ import java.util.function.Predicate;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.steelworks.core.io.Futures;
 import org.steelworks.core.job.JobView;
-import org.steelworks.ops.jobs.child.ChildTasks;
-import org.steelworks.ops.jobs.history.ForkRequest;
-import org.steelworks.ops.jobs.history.RunQuery;
-import org.steelworks.ops.jobs.history.Sample;
+import org.steelworks.ops.platform.child.ChildTasks;
+import org.steelworks.ops.run.history.ForkRequest;
+import org.steelworks.ops.run.history.RunQuery;
+import org.steelworks.ops.run.history.Sample;
 
 /** Forks of a training job, and the samples of its steps. */
 public final class HistoryRoutes {

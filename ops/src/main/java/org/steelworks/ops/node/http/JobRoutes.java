@@ -18,7 +18,7 @@ import org.steelworks.core.job.JobView;
 import org.steelworks.core.spec.RunKind;
 import org.steelworks.ops.jobs.eval.EvalScores;
 import org.steelworks.ops.jobs.eval.VerifyFolder;
-import org.steelworks.ops.jobs.verify.VerifiedPart;
+import org.steelworks.ops.run.replay.VerifiedPart;
 
 /** Jobs: submit, list, look at, stop, resume, scale, change the priority, delete. */
 record JobRoutes(JobClient jobs, SubmitRoute submit, Confinement confinement, Executor blocking) {

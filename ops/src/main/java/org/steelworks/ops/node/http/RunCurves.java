@@ -7,8 +7,8 @@ import java.util.List;
 import java.util.Map;
 import org.steelworks.core.io.RecentMap;
 import org.steelworks.core.job.JobView;
-import org.steelworks.ops.jobs.curves.MetricsHistory;
-import org.steelworks.ops.jobs.curves.StepMetrics;
+import org.steelworks.ops.run.curves.MetricsHistory;
+import org.steelworks.ops.run.curves.StepMetrics;
 
 /** The curves of the runs that somebody looks at; the one longest not looked at goes. Thread-safe; blocks on the disk. */
 public final class RunCurves {

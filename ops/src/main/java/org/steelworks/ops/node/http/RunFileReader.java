@@ -11,7 +11,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
-import org.steelworks.ops.jobs.files.RunLog;
+import org.steelworks.ops.run.files.RunLog;
 
 /** Reads the files of a run by byte offset. Follows no symbolic link at the file itself. Blocks on the disk. */
 final class RunFileReader {

@@ -22,8 +22,8 @@ import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.apache.pekko.http.javadsl.model.headers.RawHeader;
 import org.apache.pekko.japi.Pair;
 import org.apache.pekko.stream.javadsl.Source;
-import org.steelworks.ops.jobs.curves.StepMetrics;
-import org.steelworks.ops.jobs.curves.StepMetricsJson;
+import org.steelworks.ops.run.curves.StepMetrics;
+import org.steelworks.ops.run.curves.StepMetricsJson;
 
 /** The files of a run: log, metrics, events. */
 final class RunRoutes {

@@ -13,9 +13,6 @@ import java.util.Objects;
 import java.util.Set;
 import org.steelworks.core.job.JobView;
 import org.steelworks.core.node.ClusterView;
-import org.steelworks.ops.jobs.files.ReasonJson;
-import org.steelworks.ops.jobs.health.ActorView;
-import org.steelworks.ops.jobs.machine.NodeFigures;
 import org.steelworks.ops.node.status.Attention;
 import org.steelworks.ops.node.status.AttentionWords;
 import org.steelworks.ops.node.status.BuildRule;
@@ -25,6 +22,9 @@ import org.steelworks.ops.node.status.RunEvent;
 import org.steelworks.ops.node.status.RunFacts;
 import org.steelworks.ops.node.status.StatusChange;
 import org.steelworks.ops.node.status.WorkerView;
+import org.steelworks.ops.platform.health.ActorView;
+import org.steelworks.ops.platform.machine.NodeFigures;
+import org.steelworks.ops.run.files.ReasonJson;
 
 /** The JSON of what the API shows: fields in snake case, states as lower-case words, times in ISO 8601. */
 final class StatusJson {

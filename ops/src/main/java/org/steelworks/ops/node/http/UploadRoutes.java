@@ -23,15 +23,15 @@ import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.apache.pekko.stream.javadsl.StreamConverters;
 import org.steelworks.core.id.JobId;
 import org.steelworks.core.io.Daemons;
-import org.steelworks.ops.jobs.upload.LocalFiles;
-import org.steelworks.ops.jobs.upload.UploadCopies;
-import org.steelworks.ops.jobs.upload.UploadId;
-import org.steelworks.ops.jobs.upload.UploadManifest;
-import org.steelworks.ops.jobs.upload.UploadRefused;
-import org.steelworks.ops.jobs.upload.UploadState;
-import org.steelworks.ops.jobs.upload.UploadStore;
-import org.steelworks.ops.jobs.upload.UploadUsers;
-import org.steelworks.ops.jobs.upload.Uploads;
+import org.steelworks.ops.run.files.UploadId;
+import org.steelworks.ops.transfer.upload.LocalFiles;
+import org.steelworks.ops.transfer.upload.UploadCopies;
+import org.steelworks.ops.transfer.upload.UploadManifest;
+import org.steelworks.ops.transfer.upload.UploadRefused;
+import org.steelworks.ops.transfer.upload.UploadState;
+import org.steelworks.ops.transfer.upload.UploadStore;
+import org.steelworks.ops.transfer.upload.UploadUsers;
+import org.steelworks.ops.transfer.upload.Uploads;
 
 /** A token's uploads: which files need one, begin or continue one, send a file, list them, remove one. */
 final class UploadRoutes {

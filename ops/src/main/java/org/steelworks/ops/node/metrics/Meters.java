@@ -26,15 +26,15 @@ import java.util.stream.Collectors;
 import org.steelworks.core.job.JobState;
 import org.steelworks.core.job.JobView;
 import org.steelworks.core.node.ClusterView;
-import org.steelworks.ops.jobs.curves.StepListener;
-import org.steelworks.ops.jobs.curves.StepMetrics;
-import org.steelworks.ops.jobs.health.ActorView;
-import org.steelworks.ops.jobs.machine.NodeFigures;
 import org.steelworks.ops.node.status.Attention;
 import org.steelworks.ops.node.status.ClusterSnapshot;
 import org.steelworks.ops.node.status.KnownNode;
 import org.steelworks.ops.node.status.RunFacts;
 import org.steelworks.ops.node.status.WorkerView;
+import org.steelworks.ops.platform.health.ActorView;
+import org.steelworks.ops.platform.machine.NodeFigures;
+import org.steelworks.ops.run.curves.StepListener;
+import org.steelworks.ops.run.curves.StepMetrics;
 
 /**
  * The node's Prometheus meters, base units. Labels have few values: roles, nodes, states, active jobs; never an actor's

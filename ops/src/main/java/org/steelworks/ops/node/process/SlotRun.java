@@ -14,8 +14,8 @@ import org.steelworks.core.protocol.StepNotice;
 import org.steelworks.core.protocol.WorkerProtocol;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
-import org.steelworks.ops.jobs.copy.RunCopies;
 import org.steelworks.ops.node.process.WorkerActor.Command;
+import org.steelworks.ops.transfer.copy.RunCopies;
 
 /**
  * A slot's part in a run: it takes the run's claim, has the process open the run, and passes messages between process and coordinator. The

@@ -14,7 +14,7 @@ import org.steelworks.core.progress.Progress;
 import org.steelworks.core.protocol.RunSetup;
 import org.steelworks.core.protocol.StepNotice;
 import org.steelworks.core.protocol.WorkerProtocol;
-import org.steelworks.ops.jobs.copy.RunCopies;
+import org.steelworks.ops.transfer.copy.RunCopies;
 
 /**
  * The file transfers that a node makes for one worker whose run is coordinated on another machine: fetching the state to start

@@ -17,7 +17,7 @@ import org.steelworks.core.id.WorkerId;
 import org.steelworks.core.protocol.SlotProtocol;
 import org.steelworks.core.protocol.WorkerProtocol;
 import org.steelworks.core.reason.Reason;
-import org.steelworks.ops.jobs.copy.RunCopies;
+import org.steelworks.ops.transfer.copy.RunCopies;
 
 /**
  * Owns one device slot of a node. {@link SlotProcess} keeps its process running, and {@link SlotRun} serves one run at a time. This

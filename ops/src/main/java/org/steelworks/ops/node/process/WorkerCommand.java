@@ -10,9 +10,9 @@ import java.util.List;
 import java.util.Map;
 import org.steelworks.core.id.WorkerId;
 import org.steelworks.core.io.ChildProcess;
-import org.steelworks.ops.jobs.machine.CudaDevices;
-import org.steelworks.ops.jobs.machine.OomScore;
-import org.steelworks.ops.jobs.machine.WorkerJvm;
+import org.steelworks.ops.platform.machine.CudaDevices;
+import org.steelworks.ops.platform.machine.OomScore;
+import org.steelworks.ops.platform.machine.WorkerJvm;
 
 /**
  * The command line of one worker process.

@@ -8,7 +8,7 @@ import org.steelworks.core.io.ChildProcess;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.gpu.tensor.DeviceFault;
-import org.steelworks.ops.jobs.machine.CudaDevices;
+import org.steelworks.ops.platform.machine.CudaDevices;
 
 /** One process of a slot: started, alive, ended. Closing its standard input asks it to end; killing does not ask. */
 public final class WorkerProcess {

@@ -23,8 +23,8 @@ import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
 import org.apache.pekko.actor.typed.receptionist.Receptionist;
 import org.steelworks.core.id.WorkerId;
 import org.steelworks.core.reason.ReasonCode;
-import org.steelworks.ops.jobs.copy.RunCopies;
 import org.steelworks.ops.jobs.eval.EvalHost;
+import org.steelworks.ops.transfer.copy.RunCopies;
 
 /**
  * Owns the worker slots of a node: waits until the processes of an earlier life of the node are gone, then starts one

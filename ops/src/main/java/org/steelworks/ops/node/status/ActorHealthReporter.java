@@ -12,9 +12,9 @@ import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.actor.typed.javadsl.Receive;
 import org.apache.pekko.actor.typed.receptionist.Receptionist;
-import org.steelworks.ops.jobs.health.ActorHealth;
-import org.steelworks.ops.jobs.health.ActorView;
-import org.steelworks.ops.jobs.health.CountedMailboxes;
+import org.steelworks.ops.platform.health.ActorHealth;
+import org.steelworks.ops.platform.health.ActorView;
+import org.steelworks.ops.platform.health.CountedMailboxes;
 
 /**
  * Tells all status boards of the cluster how one node's actors are, twice a second where something changed. Progress and

@@ -9,9 +9,9 @@ import org.steelworks.core.job.JobView;
 import org.steelworks.core.node.ClusterView;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
-import org.steelworks.ops.jobs.machine.ByteSize;
-import org.steelworks.ops.jobs.machine.NodeFigures;
 import org.steelworks.ops.node.status.Attention.Kind;
+import org.steelworks.ops.platform.machine.ByteSize;
+import org.steelworks.ops.platform.machine.NodeFigures;
 
 /**
  * Whether the cluster needs a person, and for what: worst first, then the oldest. What mends itself within a minute or so

@@ -12,7 +12,7 @@ import org.steelworks.core.job.JobView;
 import org.steelworks.core.node.ClusterView;
 import org.steelworks.core.node.JoinRefusals;
 import org.steelworks.core.reason.Reason;
-import org.steelworks.ops.jobs.machine.NodeFigures;
+import org.steelworks.ops.platform.machine.NodeFigures;
 
 /** What a board remembers beside the latest of everything: since when things are so. Owned by the board's thread. */
 final class BoardHistory {

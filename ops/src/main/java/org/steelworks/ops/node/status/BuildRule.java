@@ -6,7 +6,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import org.steelworks.core.node.ClusterView;
-import org.steelworks.ops.jobs.machine.NodeFigures;
+import org.steelworks.ops.platform.machine.NodeFigures;
 
 /** Which nodes run another build of the program than the control node. */
 public final class BuildRule {

@@ -6,7 +6,7 @@ import org.steelworks.core.job.JobView;
 import org.steelworks.core.node.ClusterView;
 import org.steelworks.core.node.JoinRefusals;
 import org.steelworks.core.reason.Reason;
-import org.steelworks.ops.jobs.machine.NodeFigures;
+import org.steelworks.ops.platform.machine.NodeFigures;
 
 /**
  * What {@link AttentionRule} decides on.

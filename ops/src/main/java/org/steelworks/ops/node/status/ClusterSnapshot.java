@@ -4,8 +4,8 @@ import java.util.List;
 import java.util.Map;
 import org.steelworks.core.job.JobView;
 import org.steelworks.core.node.ClusterView;
-import org.steelworks.ops.jobs.health.ActorView;
-import org.steelworks.ops.jobs.machine.NodeFigures;
+import org.steelworks.ops.platform.health.ActorView;
+import org.steelworks.ops.platform.machine.NodeFigures;
 
 /**
  * Everything a status page shows, at one moment.

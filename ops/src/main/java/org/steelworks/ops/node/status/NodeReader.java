@@ -25,11 +25,11 @@ import org.apache.pekko.actor.typed.receptionist.Receptionist;
 import org.steelworks.core.io.ChildProcess;
 import org.steelworks.core.job.JobScheduler;
 import org.steelworks.core.job.JobView;
-import org.steelworks.ops.jobs.machine.MachineText;
-import org.steelworks.ops.jobs.machine.NodeFigures;
-import org.steelworks.ops.jobs.machine.Processors;
-import org.steelworks.ops.jobs.machine.SystemMemory;
-import org.steelworks.ops.jobs.version.ProductVersion;
+import org.steelworks.ops.platform.machine.MachineText;
+import org.steelworks.ops.platform.machine.NodeFigures;
+import org.steelworks.ops.platform.machine.Processors;
+import org.steelworks.ops.platform.machine.SystemMemory;
+import org.steelworks.ops.platform.version.ProductVersion;
 
 /**
  * Reads every few seconds how busy and how full the machine is: processor, memory, devices, the file systems of the node

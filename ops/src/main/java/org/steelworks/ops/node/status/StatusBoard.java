@@ -27,10 +27,10 @@ import org.steelworks.core.job.JobView;
 import org.steelworks.core.job.SchedulerNotice;
 import org.steelworks.core.node.ClusterView;
 import org.steelworks.core.node.JoinRefusals;
-import org.steelworks.ops.jobs.health.ActorView;
-import org.steelworks.ops.jobs.health.StatusMessage;
-import org.steelworks.ops.jobs.machine.NodeFigures;
 import org.steelworks.ops.node.status.StatusChange.Subject;
+import org.steelworks.ops.platform.health.ActorView;
+import org.steelworks.ops.platform.health.StatusMessage;
+import org.steelworks.ops.platform.machine.NodeFigures;
 
 /**
  * What pages and the API show: collects updates of members, workers, actors, jobs and runs in bounded memory and tells

@@ -1,7 +1,7 @@
 package org.steelworks.ops.node.status;
 
 import org.steelworks.core.reason.Reason;
-import org.steelworks.ops.jobs.health.StatusMessage;
+import org.steelworks.ops.platform.health.StatusMessage;
 
 /**
  * A worker as its supervisor sees it.

@@ -9,12 +9,12 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Consumer;
 import org.steelworks.core.run.machine.RunNotice;
 import org.steelworks.core.spec.TrainSpec;
-import org.steelworks.ops.jobs.files.RunNews;
 import org.steelworks.ops.node.metrics.Meters;
 import org.steelworks.ops.node.process.SlotStatus;
 import org.steelworks.ops.node.status.RunEvent;
 import org.steelworks.ops.node.status.StatusBoard;
 import org.steelworks.ops.node.status.WorkerView;
+import org.steelworks.ops.run.files.RunNews;
 
 /** Turns what runs and worker slots say of themselves into updates of the status board. Any thread. */
 final class BoardNews {

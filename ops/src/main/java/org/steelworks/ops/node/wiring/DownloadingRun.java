@@ -17,10 +17,10 @@ import org.steelworks.core.hub.HubUse;
 import org.steelworks.core.job.DownloadRequest;
 import org.steelworks.core.job.RunCommand;
 import org.steelworks.core.job.RunUpdate;
-import org.steelworks.ops.jobs.data.DataAnswers;
-import org.steelworks.ops.jobs.hub.Hub;
-import org.steelworks.ops.jobs.hub.HubProgress;
-import org.steelworks.ops.jobs.hub.HubSettings;
+import org.steelworks.ops.remote.hub.Hub;
+import org.steelworks.ops.remote.hub.HubProgress;
+import org.steelworks.ops.remote.hub.HubSettings;
+import org.steelworks.ops.run.data.DataAnswers;
 
 /**
  * The run of a job that names hub models. It downloads them on a thread of its own, reports the progress as the reason why

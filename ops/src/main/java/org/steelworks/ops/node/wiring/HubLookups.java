@@ -26,10 +26,10 @@ import org.steelworks.core.job.JobAnswer;
 import org.steelworks.core.job.JobOwner;
 import org.steelworks.core.job.JobScheduler.Command;
 import org.steelworks.core.job.JobScheduler.Submit;
-import org.steelworks.ops.jobs.files.RunRecipes;
-import org.steelworks.ops.jobs.hub.Hub;
-import org.steelworks.ops.jobs.hub.HubProgress;
-import org.steelworks.ops.jobs.hub.HubSettings;
+import org.steelworks.ops.remote.hub.Hub;
+import org.steelworks.ops.remote.hub.HubProgress;
+import org.steelworks.ops.remote.hub.HubSettings;
+import org.steelworks.ops.run.files.RunRecipes;
 
 /**
  * Holds back a submission that names hub models until their commits and configurations are in this node's cache. The job

@@ -25,7 +25,6 @@ import org.steelworks.core.node.NodeSettings;
 import org.steelworks.data.clean.actor.UnitHost;
 import org.steelworks.data.clean.actor.UnitProcesses;
 import org.steelworks.ops.jobs.eval.EvalHost;
-import org.steelworks.ops.jobs.health.ActorHealth;
 import org.steelworks.ops.node.metrics.Meters;
 import org.steelworks.ops.node.process.KeptWorkers;
 import org.steelworks.ops.node.process.WorkerControl;
@@ -34,6 +33,7 @@ import org.steelworks.ops.node.process.WorkerStreams;
 import org.steelworks.ops.node.process.WorkerSupervisor;
 import org.steelworks.ops.node.status.ActorHealthReporter;
 import org.steelworks.ops.node.status.BoardPost;
+import org.steelworks.ops.platform.health.ActorHealth;
 
 /** A node without the role control: it has workers, cleans and feeds runs as its roles say; no journal and no API. Any thread. */
 public final class JoinedNode implements AutoCloseable {

@@ -34,12 +34,12 @@ import org.steelworks.core.job.JobAnswer;
 import org.steelworks.core.job.JobScheduler;
 import org.steelworks.core.node.Node;
 import org.steelworks.core.node.NodeSettings;
-import org.steelworks.ops.jobs.child.TaskSettings;
 import org.steelworks.ops.node.http.HttpServer;
 import org.steelworks.ops.node.http.Tokens;
 import org.steelworks.ops.node.process.KeptWorkers;
 import org.steelworks.ops.node.process.WorkerStreams;
 import org.steelworks.ops.node.process.WorkerSupervisor;
+import org.steelworks.ops.platform.child.TaskSettings;
 
 /**
  * One node with everything that runs on a machine: media driver, cluster member, job scheduler, worker slots, feed, API

@@ -14,15 +14,6 @@ import org.apache.pekko.stream.Materializer;
 import org.steelworks.core.io.Futures;
 import org.steelworks.core.job.JobScheduler;
 import org.steelworks.core.node.NodeSettings;
-import org.steelworks.ops.jobs.child.ChildTask;
-import org.steelworks.ops.jobs.child.ChildTasks;
-import org.steelworks.ops.jobs.download.DownloadHost;
-import org.steelworks.ops.jobs.standby.UploadPeers;
-import org.steelworks.ops.jobs.upload.UploadCopies;
-import org.steelworks.ops.jobs.upload.UploadSettings;
-import org.steelworks.ops.jobs.upload.UploadStore;
-import org.steelworks.ops.jobs.upload.UploadUsers;
-import org.steelworks.ops.jobs.upload.Uploads;
 import org.steelworks.ops.node.access.Access;
 import org.steelworks.ops.node.dashboard.Dashboard;
 import org.steelworks.ops.node.http.ApiRoutes;
@@ -36,6 +27,15 @@ import org.steelworks.ops.node.http.RunCurves;
 import org.steelworks.ops.node.http.Tokens;
 import org.steelworks.ops.node.metrics.Meters;
 import org.steelworks.ops.node.status.ClusterStateSource;
+import org.steelworks.ops.platform.child.ChildTask;
+import org.steelworks.ops.platform.child.ChildTasks;
+import org.steelworks.ops.transfer.download.DownloadHost;
+import org.steelworks.ops.transfer.standby.UploadPeers;
+import org.steelworks.ops.transfer.upload.UploadCopies;
+import org.steelworks.ops.transfer.upload.UploadSettings;
+import org.steelworks.ops.transfer.upload.UploadStore;
+import org.steelworks.ops.transfer.upload.UploadUsers;
+import org.steelworks.ops.transfer.upload.Uploads;
 
 /** API and dashboard of a node. */
 final class NodeApi {

@@ -22,10 +22,10 @@ import org.steelworks.data.feed.FeedAgent;
 import org.steelworks.data.feed.FeedHost;
 import org.steelworks.data.feed.FeedLimits;
 import org.steelworks.data.shard.ShardCopies;
-import org.steelworks.ops.jobs.child.ChildTasks;
-import org.steelworks.ops.jobs.child.TaskSettings;
-import org.steelworks.ops.jobs.health.ActorHealth;
-import org.steelworks.ops.jobs.s3.FetchInputs;
+import org.steelworks.ops.platform.child.ChildTasks;
+import org.steelworks.ops.platform.child.TaskSettings;
+import org.steelworks.ops.platform.health.ActorHealth;
+import org.steelworks.ops.remote.s3.FetchInputs;
 
 /** A node's media driver and the agent that feeds runs from it; outlives the node's actor systems. Any thread. */
 record NodeFeed(MediaDriverOwner driver, FeedAgent agent) implements AutoCloseable {

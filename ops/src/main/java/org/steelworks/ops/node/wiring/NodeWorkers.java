@@ -6,8 +6,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.steelworks.core.node.NodeSettings;
-import org.steelworks.ops.jobs.machine.WorkerJvm;
 import org.steelworks.ops.node.process.WorkerSettings;
+import org.steelworks.ops.platform.machine.WorkerJvm;
 
 /** How a node starts its workers: what they must know of it. */
 final class NodeWorkers {

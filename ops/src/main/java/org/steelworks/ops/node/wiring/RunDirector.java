@@ -13,16 +13,16 @@ import org.steelworks.core.job.RunLauncher;
 import org.steelworks.core.job.RunRequest;
 import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.recipe.RecipeReader;
-import org.steelworks.ops.jobs.child.ChildTasks;
-import org.steelworks.ops.jobs.data.StoppedRunData;
 import org.steelworks.ops.jobs.eval.EvalJob;
 import org.steelworks.ops.jobs.eval.VerifyJob;
-import org.steelworks.ops.jobs.hub.HubSettings;
-import org.steelworks.ops.jobs.inputs.ReadRecipe;
 import org.steelworks.ops.jobs.pipeline.PipelineJob;
 import org.steelworks.ops.jobs.prepare.CleaningJob;
 import org.steelworks.ops.jobs.train.TrainingLauncher;
 import org.steelworks.ops.node.access.Access;
+import org.steelworks.ops.platform.child.ChildTasks;
+import org.steelworks.ops.remote.hub.HubSettings;
+import org.steelworks.ops.run.data.StoppedRunData;
+import org.steelworks.ops.run.inputs.ReadRecipe;
 
 /** Which behaviour a recipe's kind starts. */
 record RunDirector(TrainingLauncher.Surroundings surroundings, Access access, ChildTasks tasks) implements RunLauncher {

@@ -15,13 +15,13 @@ import org.steelworks.core.node.NodeSettings;
 import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.recipe.RecipeException;
 import org.steelworks.data.shard.ShardCopies;
-import org.steelworks.ops.jobs.child.ChildTasks;
-import org.steelworks.ops.jobs.child.TaskListener;
-import org.steelworks.ops.jobs.files.RunRecipes;
-import org.steelworks.ops.jobs.finetune.SubmittedExamples;
-import org.steelworks.ops.jobs.hub.HubSettings;
-import org.steelworks.ops.jobs.inputs.ReadRecipe;
 import org.steelworks.ops.node.http.RecipeCheck;
+import org.steelworks.ops.platform.child.ChildTasks;
+import org.steelworks.ops.platform.child.TaskListener;
+import org.steelworks.ops.remote.hub.HubSettings;
+import org.steelworks.ops.run.files.RunRecipes;
+import org.steelworks.ops.run.finetune.SubmittedExamples;
+import org.steelworks.ops.run.inputs.ReadRecipe;
 
 /** Looks for what a submitted recipe names where this node would look for it. Only child processes open the files. */
 record SubmitCheck(ChildTasks tasks, ShardCopies copies, MissingFilesRule rule, HubSettings hub)

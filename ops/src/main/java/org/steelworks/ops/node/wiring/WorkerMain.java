@@ -28,10 +28,10 @@ import org.steelworks.gpu.tensor.DeviceFault;
 import org.steelworks.gpu.worker.OtherLibtorchNeeded;
 import org.steelworks.gpu.worker.WorkerEngine;
 import org.steelworks.gpu.worker.WorkerParts;
-import org.steelworks.ops.jobs.finetune.AnswerJudge;
-import org.steelworks.ops.jobs.verify.RunStateSource;
 import org.steelworks.ops.node.process.ProcessLimits;
 import org.steelworks.ops.node.process.WorkerProcess;
+import org.steelworks.ops.run.finetune.AnswerJudge;
+import org.steelworks.ops.run.replay.RunStateSource;
 import sun.misc.Signal;
 import sun.misc.SignalHandler;
 

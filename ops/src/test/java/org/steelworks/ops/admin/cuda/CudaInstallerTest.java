@@ -26,8 +26,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.core.io.Disk;
 import org.steelworks.gpu.tensor.CudaInstallation;
-import org.steelworks.ops.jobs.hub.HubSettings;
-import org.steelworks.ops.jobs.hub.PackageIndex;
+import org.steelworks.ops.remote.hub.HubSettings;
+import org.steelworks.ops.remote.hub.PackageIndex;
 
 class CudaInstallerTest {
     private static final String NAME = "tiny_torch-1-py3-none-any.whl";

@@ -44,9 +44,9 @@ import org.steelworks.ops.cli.FaultyRelay;
 import org.steelworks.ops.cli.FaultyRelay.Fault;
 import org.steelworks.ops.cli.TinyModel;
 import org.steelworks.ops.cli.console.CommandFailure;
-import org.steelworks.ops.jobs.files.RunLicence;
-import org.steelworks.ops.jobs.files.RunTokenizer;
 import org.steelworks.ops.node.http.RunningServer;
+import org.steelworks.ops.run.files.RunLicence;
+import org.steelworks.ops.run.files.RunTokenizer;
 
 /** {@code steel download} against a server whose jobs' files the test writes. */
 @Timeout(120)

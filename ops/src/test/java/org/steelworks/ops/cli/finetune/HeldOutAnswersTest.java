@@ -13,7 +13,7 @@ import org.steelworks.core.spec.RunSpec;
 import org.steelworks.data.finetune.example.ExampleSplit;
 import org.steelworks.eval.inference.ModelDevice;
 import org.steelworks.ops.cli.TinyReasoner;
-import org.steelworks.ops.jobs.files.RunRecipes;
+import org.steelworks.ops.run.files.RunRecipes;
 import org.steelworks.text.chat.ChatMessage;
 
 class HeldOutAnswersTest {

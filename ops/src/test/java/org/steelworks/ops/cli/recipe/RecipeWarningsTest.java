@@ -21,9 +21,9 @@ import org.steelworks.core.spec.RunSpec;
 import org.steelworks.ops.cli.CliRun;
 import org.steelworks.ops.cli.OnePromptTest;
 import org.steelworks.ops.cli.TinyModel;
-import org.steelworks.ops.jobs.files.SettingsRule;
-import org.steelworks.ops.jobs.files.SettingsRule.Cpus;
-import org.steelworks.ops.jobs.finetune.TuningRun;
+import org.steelworks.ops.run.files.SettingsRule;
+import org.steelworks.ops.run.files.SettingsRule.Cpus;
+import org.steelworks.ops.run.finetune.TuningRun;
 
 class RecipeWarningsTest {
     private static final ObjectMapper JSON = new ObjectMapper();

@@ -36,10 +36,10 @@ import org.steelworks.eval.run.PromptOptions;
 import org.steelworks.eval.task.EvalTask;
 import org.steelworks.eval.task.Style;
 import org.steelworks.ops.cli.TinyModel;
-import org.steelworks.ops.jobs.files.RunRecipes;
-import org.steelworks.ops.jobs.finetune.EvalRewards;
-import org.steelworks.ops.jobs.scores.Score;
-import org.steelworks.ops.jobs.scores.ScoresFile;
+import org.steelworks.ops.run.files.RunRecipes;
+import org.steelworks.ops.run.finetune.EvalRewards;
+import org.steelworks.ops.run.scores.Score;
+import org.steelworks.ops.run.scores.ScoresFile;
 
 /** Evaluations with real processes. */
 @Timeout(400)

@@ -21,9 +21,9 @@ import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.data.finetune.example.RowsProgress;
 import org.steelworks.ops.cli.TinyModel;
-import org.steelworks.ops.jobs.files.RunRecipes;
-import org.steelworks.ops.jobs.finetune.ReferencePass;
-import org.steelworks.ops.jobs.finetune.TuningRun;
+import org.steelworks.ops.run.files.RunRecipes;
+import org.steelworks.ops.run.finetune.ReferencePass;
+import org.steelworks.ops.run.finetune.TuningRun;
 
 /** The reference pass of a GPU run, with a real process that computes on the CPU. */
 @Timeout(300)

@@ -33,8 +33,8 @@ import org.steelworks.core.recipe.Overrides;
 import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.recipe.RecipeReader;
 import org.steelworks.data.clean.actor.UnitHost;
-import org.steelworks.ops.jobs.child.TaskSettings;
-import org.steelworks.ops.jobs.files.RunNews;
+import org.steelworks.ops.platform.child.TaskSettings;
+import org.steelworks.ops.run.files.RunNews;
 
 @Timeout(120)
 class CleaningJobActorTest {

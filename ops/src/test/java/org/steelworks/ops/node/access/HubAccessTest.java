@@ -2,8 +2,8 @@ package org.steelworks.ops.node.access;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.steelworks.ops.jobs.hub.LocalHub.FIRST;
-import static org.steelworks.ops.jobs.hub.LocalHub.NAME;
+import static org.steelworks.ops.remote.hub.LocalHub.FIRST;
+import static org.steelworks.ops.remote.hub.LocalHub.NAME;
 
 import com.typesafe.config.ConfigFactory;
 import java.io.IOException;
@@ -21,11 +21,11 @@ import org.steelworks.core.hub.HubPart;
 import org.steelworks.core.job.JobOwner;
 import org.steelworks.ops.cli.TinyLora;
 import org.steelworks.ops.cli.TinyModel;
-import org.steelworks.ops.jobs.child.ChildTasks;
-import org.steelworks.ops.jobs.hub.Hub;
-import org.steelworks.ops.jobs.hub.HubProgress;
-import org.steelworks.ops.jobs.hub.HubSettings;
-import org.steelworks.ops.jobs.hub.LocalHub;
+import org.steelworks.ops.platform.child.ChildTasks;
+import org.steelworks.ops.remote.hub.Hub;
+import org.steelworks.ops.remote.hub.HubProgress;
+import org.steelworks.ops.remote.hub.HubSettings;
+import org.steelworks.ops.remote.hub.LocalHub;
 
 /** Hub models of a confined token, on a node whose cache an administrator's job has filled. */
 class HubAccessTest {

@@ -20,8 +20,8 @@ import org.steelworks.core.job.JobOwner;
 import org.steelworks.core.recipe.KeptInputs;
 import org.steelworks.core.s3.S3Cache;
 import org.steelworks.ops.cli.TinyModel;
-import org.steelworks.ops.jobs.child.ChildTasks;
-import org.steelworks.ops.jobs.hub.HubSettings;
+import org.steelworks.ops.platform.child.ChildTasks;
+import org.steelworks.ops.remote.hub.HubSettings;
 
 /** A job's inputs, from the check at submit to the check at its start. */
 class JobInputsTest {

@@ -7,7 +7,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.steelworks.core.html.Html;
 import org.steelworks.core.id.JobId;
-import org.steelworks.ops.jobs.files.Completions;
+import org.steelworks.ops.run.files.Completions;
 
 class AnswersSectionTest {
     private static final Completions ANSWERS = new Completions(

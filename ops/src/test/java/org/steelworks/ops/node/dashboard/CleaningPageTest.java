@@ -11,10 +11,10 @@ import org.steelworks.core.id.JobId;
 import org.steelworks.core.job.JobState;
 import org.steelworks.core.job.JobView;
 import org.steelworks.core.reason.Reason;
-import org.steelworks.ops.jobs.files.Completions;
 import org.steelworks.ops.node.metrics.OperatorCounts;
 import org.steelworks.ops.node.status.ClusterSnapshot;
 import org.steelworks.ops.node.status.RunEvent;
+import org.steelworks.ops.run.files.Completions;
 
 class CleaningPageTest {
     private static final ClusterSnapshot NOBODY = new ClusterSnapshot(

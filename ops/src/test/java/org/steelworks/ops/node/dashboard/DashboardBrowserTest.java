@@ -39,15 +39,15 @@ import org.steelworks.core.reason.Reason;
 import org.steelworks.ops.browser.TestBrowser;
 import org.steelworks.ops.browser.Visit;
 import org.steelworks.ops.cli.TinyModel;
-import org.steelworks.ops.jobs.curves.StepMetrics;
-import org.steelworks.ops.jobs.curves.StepMetricsJson;
-import org.steelworks.ops.jobs.health.ActorView;
-import org.steelworks.ops.jobs.machine.NodeFigures;
-import org.steelworks.ops.jobs.machine.Processors;
 import org.steelworks.ops.node.http.RunningServer;
 import org.steelworks.ops.node.status.RunEvent;
 import org.steelworks.ops.node.status.StatusBoard;
 import org.steelworks.ops.node.status.WorkerView;
+import org.steelworks.ops.platform.health.ActorView;
+import org.steelworks.ops.platform.machine.NodeFigures;
+import org.steelworks.ops.platform.machine.Processors;
+import org.steelworks.ops.run.curves.StepMetrics;
+import org.steelworks.ops.run.curves.StepMetricsJson;
 
 /** The pages in a real browser, with a status board that the test feeds by its messages. */
 @Timeout(180)

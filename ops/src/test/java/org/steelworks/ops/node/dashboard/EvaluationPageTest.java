@@ -11,8 +11,8 @@ import org.steelworks.core.id.JobId;
 import org.steelworks.core.job.JobState;
 import org.steelworks.core.job.JobView;
 import org.steelworks.core.reason.Reason;
-import org.steelworks.ops.jobs.verify.VerifiedPart;
 import org.steelworks.ops.node.status.ClusterSnapshot;
+import org.steelworks.ops.run.replay.VerifiedPart;
 
 class EvaluationPageTest {
     private static final ClusterSnapshot NOBODY = new ClusterSnapshot(

@@ -9,8 +9,8 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.steelworks.core.html.Html;
 import org.steelworks.core.job.JobState;
 import org.steelworks.core.run.machine.RunNotice;
-import org.steelworks.ops.jobs.health.ActorView;
 import org.steelworks.ops.node.status.WorkerView;
+import org.steelworks.ops.platform.health.ActorView;
 
 class LanguageTest {
     @Test

@@ -14,14 +14,14 @@ import org.steelworks.core.job.JobView;
 import org.steelworks.core.node.ClusterView;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
-import org.steelworks.ops.jobs.curves.StepMetrics;
-import org.steelworks.ops.jobs.curves.StepMetricsJson;
-import org.steelworks.ops.jobs.health.ActorView;
-import org.steelworks.ops.jobs.machine.NodeFigures;
-import org.steelworks.ops.jobs.machine.Processors;
 import org.steelworks.ops.node.status.RunEvent;
 import org.steelworks.ops.node.status.StatusBoard;
 import org.steelworks.ops.node.status.WorkerView;
+import org.steelworks.ops.platform.health.ActorView;
+import org.steelworks.ops.platform.machine.NodeFigures;
+import org.steelworks.ops.platform.machine.Processors;
+import org.steelworks.ops.run.curves.StepMetrics;
+import org.steelworks.ops.run.curves.StepMetricsJson;
 
 /**
  * What 125 nodes with 8 workers each say of themselves, and a scheduler of its 200 jobs. One worker is lost, one actor

@@ -11,7 +11,7 @@ import java.util.EnumSet;
 import org.junit.jupiter.api.Test;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
-import org.steelworks.ops.jobs.files.ReasonJson;
+import org.steelworks.ops.run.files.ReasonJson;
 
 class ReasonsTest {
     private static final Reason GENERATION = ReasonCode.WORKER_LOST

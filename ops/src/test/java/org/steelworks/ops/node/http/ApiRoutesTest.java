@@ -30,11 +30,11 @@ import org.steelworks.core.job.RunRequest;
 import org.steelworks.core.job.RunUpdate;
 import org.steelworks.core.node.ClusterView;
 import org.steelworks.core.reason.Reason;
-import org.steelworks.ops.jobs.machine.NodeFigures;
-import org.steelworks.ops.jobs.machine.Processors;
 import org.steelworks.ops.node.status.RunEvent;
 import org.steelworks.ops.node.status.StatusBoard;
 import org.steelworks.ops.node.status.WorkerView;
+import org.steelworks.ops.platform.machine.NodeFigures;
+import org.steelworks.ops.platform.machine.Processors;
 
 @Timeout(60)
 class ApiRoutesTest {

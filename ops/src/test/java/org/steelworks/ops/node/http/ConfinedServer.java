@@ -16,7 +16,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.steelworks.core.job.JobOwner;
-import org.steelworks.ops.jobs.hub.HubSettings;
+import org.steelworks.ops.remote.hub.HubSettings;
 
 /** A server with {@code steel.access} settings, a token of each role, and marker files that only an administrator may read. */
 final class ConfinedServer implements AutoCloseable {

@@ -42,19 +42,19 @@ import org.steelworks.core.job.RunRequest;
 import org.steelworks.core.recipe.RecipeReader;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.testkit.TestModels;
-import org.steelworks.ops.jobs.child.ChildTasks;
-import org.steelworks.ops.jobs.download.DownloadHost;
-import org.steelworks.ops.jobs.hub.HubSettings;
-import org.steelworks.ops.jobs.upload.UploadCopies;
-import org.steelworks.ops.jobs.upload.UploadSettings;
-import org.steelworks.ops.jobs.upload.UploadStore;
-import org.steelworks.ops.jobs.upload.UploadUsers;
-import org.steelworks.ops.jobs.upload.Uploads;
 import org.steelworks.ops.node.access.Access;
 import org.steelworks.ops.node.access.AccessSettings;
 import org.steelworks.ops.node.dashboard.Dashboard;
 import org.steelworks.ops.node.metrics.Meters;
 import org.steelworks.ops.node.status.StatusBoard;
+import org.steelworks.ops.platform.child.ChildTasks;
+import org.steelworks.ops.remote.hub.HubSettings;
+import org.steelworks.ops.transfer.download.DownloadHost;
+import org.steelworks.ops.transfer.upload.UploadCopies;
+import org.steelworks.ops.transfer.upload.UploadSettings;
+import org.steelworks.ops.transfer.upload.UploadStore;
+import org.steelworks.ops.transfer.upload.UploadUsers;
+import org.steelworks.ops.transfer.upload.Uploads;
 
 /**
  * A whole HTTP server with job scheduler, journal and status board, whose runs are played by the test. Closing it fails if

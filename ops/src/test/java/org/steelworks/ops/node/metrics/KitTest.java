@@ -23,14 +23,14 @@ import org.steelworks.core.job.JobState;
 import org.steelworks.core.job.JobView;
 import org.steelworks.core.node.ClusterView;
 import org.steelworks.core.reason.Reason;
-import org.steelworks.ops.jobs.curves.StepMetrics;
-import org.steelworks.ops.jobs.health.ActorView;
-import org.steelworks.ops.jobs.machine.NodeFigures;
-import org.steelworks.ops.jobs.machine.Processors;
 import org.steelworks.ops.node.status.ClusterSnapshot;
 import org.steelworks.ops.node.status.RunFacts;
 import org.steelworks.ops.node.status.RunSigns;
 import org.steelworks.ops.node.status.WorkerView;
+import org.steelworks.ops.platform.health.ActorView;
+import org.steelworks.ops.platform.machine.NodeFigures;
+import org.steelworks.ops.platform.machine.Processors;
+import org.steelworks.ops.run.curves.StepMetrics;
 
 /** What monitors are given to load asks for nothing that is not there. */
 class KitTest {

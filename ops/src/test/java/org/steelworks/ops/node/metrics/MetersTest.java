@@ -10,10 +10,10 @@ import org.steelworks.core.job.JobState;
 import org.steelworks.core.job.JobView;
 import org.steelworks.core.node.ClusterView;
 import org.steelworks.core.reason.Reason;
-import org.steelworks.ops.jobs.curves.StepMetrics;
-import org.steelworks.ops.jobs.health.ActorView;
 import org.steelworks.ops.node.status.ClusterSnapshot;
 import org.steelworks.ops.node.status.WorkerView;
+import org.steelworks.ops.platform.health.ActorView;
+import org.steelworks.ops.run.curves.StepMetrics;
 
 class MetersTest {
     private static final ClusterSnapshot EMPTY = new ClusterSnapshot(

@@ -26,8 +26,8 @@ import org.junit.jupiter.api.Test;
 import org.steelworks.core.job.JobState;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.testkit.ReferencePage;
-import org.steelworks.ops.jobs.curves.StepMetrics;
 import org.steelworks.ops.node.status.ClusterSnapshot;
+import org.steelworks.ops.run.curves.StepMetrics;
 import org.steelworks.ops.serve.ServeMetricsSample;
 
 /** Builds the page from real scrapes, so names, types and labels are those that Prometheus sees. */

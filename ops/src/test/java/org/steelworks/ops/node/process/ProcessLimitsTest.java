@@ -15,8 +15,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.steelworks.core.testkit.Faults;
 import org.steelworks.ops.cli.SteelMain;
-import org.steelworks.ops.jobs.machine.WorkerJvm;
 import org.steelworks.ops.node.wiring.WorkerMain;
+import org.steelworks.ops.platform.machine.WorkerJvm;
 
 @Faults(24)
 class ProcessLimitsTest {

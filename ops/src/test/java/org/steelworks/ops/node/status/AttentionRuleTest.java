@@ -16,9 +16,9 @@ import org.steelworks.core.node.ClusterView;
 import org.steelworks.core.node.JoinRefusals;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
-import org.steelworks.ops.jobs.machine.NodeFigures;
-import org.steelworks.ops.jobs.machine.Processors;
 import org.steelworks.ops.node.status.Attention.Kind;
+import org.steelworks.ops.platform.machine.NodeFigures;
+import org.steelworks.ops.platform.machine.Processors;
 
 class AttentionRuleTest {
     private static final long START = 1_700_000_000_000L;

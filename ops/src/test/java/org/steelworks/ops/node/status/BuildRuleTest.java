@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.steelworks.core.node.ClusterView;
-import org.steelworks.ops.jobs.machine.NodeFigures;
-import org.steelworks.ops.jobs.machine.Processors;
+import org.steelworks.ops.platform.machine.NodeFigures;
+import org.steelworks.ops.platform.machine.Processors;
 
 class BuildRuleTest {
     private static final List<ClusterView.Member> MEMBERS =

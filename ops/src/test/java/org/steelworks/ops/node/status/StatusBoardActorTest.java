@@ -33,8 +33,8 @@ import org.steelworks.core.job.JobView;
 import org.steelworks.core.job.SchedulerNotice;
 import org.steelworks.core.node.ClusterView;
 import org.steelworks.core.reason.Reason;
-import org.steelworks.ops.jobs.health.ActorView;
 import org.steelworks.ops.node.status.StatusChange.Subject;
+import org.steelworks.ops.platform.health.ActorView;
 
 class StatusBoardActorTest {
     @TempDir

@@ -13,11 +13,11 @@ import org.steelworks.core.id.WorkerId;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.run.RunProgress;
 import org.steelworks.core.run.machine.RunNotice;
-import org.steelworks.ops.jobs.files.RunNews;
 import org.steelworks.ops.node.metrics.Meters;
 import org.steelworks.ops.node.process.SlotStatus;
 import org.steelworks.ops.node.status.ClusterSnapshot;
 import org.steelworks.ops.node.status.StatusBoard;
+import org.steelworks.ops.run.files.RunNews;
 
 class BoardNewsTest {
 

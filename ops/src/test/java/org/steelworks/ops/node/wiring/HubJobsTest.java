@@ -4,9 +4,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
-import static org.steelworks.ops.jobs.hub.LocalHub.FIRST;
-import static org.steelworks.ops.jobs.hub.LocalHub.NAME;
-import static org.steelworks.ops.jobs.hub.LocalHub.SECOND;
+import static org.steelworks.ops.remote.hub.LocalHub.FIRST;
+import static org.steelworks.ops.remote.hub.LocalHub.NAME;
+import static org.steelworks.ops.remote.hub.LocalHub.SECOND;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -40,11 +40,11 @@ import org.steelworks.core.recipe.Overrides;
 import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.recipe.RecipeException;
 import org.steelworks.core.recipe.RecipeReader;
-import org.steelworks.ops.jobs.files.RunRecipes;
-import org.steelworks.ops.jobs.hub.Hub;
-import org.steelworks.ops.jobs.hub.HubProgress;
-import org.steelworks.ops.jobs.hub.HubSettings;
-import org.steelworks.ops.jobs.hub.LocalHub;
+import org.steelworks.ops.remote.hub.Hub;
+import org.steelworks.ops.remote.hub.HubProgress;
+import org.steelworks.ops.remote.hub.HubSettings;
+import org.steelworks.ops.remote.hub.LocalHub;
+import org.steelworks.ops.run.files.RunRecipes;
 
 /** Hub names in recipes, from their reading to the start of their run. */
 @Timeout(60)

@@ -1,0 +1,80 @@
+package org.steelworks.ops.examples;
+
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.io.BufferedWriter;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashSet;
+import java.util.Set;
+import java.util.function.BiConsumer;
+
+/**
+ * Questions about the corpus's world with which the quickstart's model learns to answer in a chat: examples, pairs of a right and a
+ * wrong answer, and prompts with the letter that is right. What is held out is asked nowhere else. A function of the seed.
+ */
+public final class ChatExamples {
+    private static final int EXAMPLES = 3000;
+    private static final int PAIRS = 1000;
+    private static final int PROMPTS = 1000;
+    private static final int HELD_OUT = 200;
+
+    private final ObjectMapper json = new ObjectMapper();
+    private final ExamBook book = new ExamBook(World.load());
+    private final CounterRandom random;
+    private final Path folder;
+    private final Set<String> heldOut = new HashSet<>();
+
+    private ChatExamples(Path folder, long seed) {
+        this.folder = folder;
+        this.random = new CounterRandom(seed, "chat");
+    }
+
+    /** Writes the files into {@code folder}, which exists; files of the same names are replaced. */
+    public static void write(Path folder, long seed) throws IOException {
+        ChatExamples examples = new ChatExamples(folder, seed);
+        examples.write("held-out", HELD_OUT, examples::example);
+        examples.write("pairs-held-out", HELD_OUT, examples::pair);
+        examples.write("prompts-held-out", HELD_OUT, examples::prompt);
+        examples.write("examples", EXAMPLES, examples::example);
+        examples.write("pairs", PAIRS, examples::pair);
+        examples.write("prompts", PROMPTS, examples::prompt);
+    }
+
+    private void write(String name, int count, BiConsumer<ObjectNode, ExamItem> row) throws IOException {
+        try (BufferedWriter out = Files.newBufferedWriter(folder.resolve(name + ".jsonl"))) {
+            for (int i = 0; i < count; i++) {
+                ObjectNode node = json.createObjectNode();
+                row.accept(node, item(name.endsWith("held-out")));
+                out.write(json.writeValueAsString(node));
+                out.write('\n');
+            }
+        }
+    }
+
+    private ExamItem item(boolean holdOut) {
+        ExamItem item = book.exercise(random);
+        while (heldOut.contains(item.identity())) {
+            item = book.exercise(random);
+        }
+        if (holdOut) {
+            heldOut.add(item.identity());
+        }
+        return item;
+    }
+
+    private void example(ObjectNode row, ExamItem item) {
+        row.put("instruction", item.chatPrompt()).put("output", item.chatAnswer(item.answer()));
+    }
+
+    private void pair(ObjectNode row, ExamItem item) {
+        int wrong = (item.answer() + 1 + random.below(3)) % 4;
+        row.put("prompt", item.chatPrompt());
+        row.put("chosen", item.chatAnswer(item.answer())).put("rejected", item.chatAnswer(wrong));
+    }
+
+    private void prompt(ObjectNode row, ExamItem item) {
+        row.put("prompt", item.chatPrompt()).put("answer", item.letter());
+    }
+}

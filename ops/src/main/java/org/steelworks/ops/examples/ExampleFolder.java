@@ -1,0 +1,83 @@
+package org.steelworks.ops.examples;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+import org.steelworks.core.hub.HubName;
+
+/** A folder in which a newcomer tries fine-tuning: examples, a recipe for each way to learn from them, and one for all of them in a row. */
+public final class ExampleFolder {
+    private static final List<String> RECIPES = List.of("sft.yaml", "dpo.yaml", "grpo.yaml", "pipeline.yaml");
+
+    private static final String REWARD = "reward.py";
+
+    private ExampleFolder() {}
+
+    /**
+     * Writes it.
+     *
+     * @param model that the first recipe begins with
+     * @return the recipes
+     * @throws FileAlreadyExistsException where one of them is there, maybe changed
+     */
+    public static List<Path> write(Path dir, Path model) throws IOException {
+        Path start = dir.toAbsolutePath()
+                .normalize()
+                .relativize(model.toAbsolutePath().normalize());
+        return written(dir, start.toString());
+    }
+
+    /** The same for a model on a hub. */
+    public static List<Path> write(Path dir, HubName model) throws IOException {
+        return written(dir, model.toString());
+    }
+
+    /**
+     * Writes the café orders of the fine-tuning guide and their reward program, and returns the files.
+     *
+     * @throws FileAlreadyExistsException where one of them exists
+     */
+    public static List<Path> writeOrders(Path dir) throws IOException {
+        List<Path> files = Stream.of("orders.csv", "corrections.jsonl", "corrections-test.jsonl", REWARD)
+                .map(dir::resolve)
+                .toList();
+        requireNew(files);
+        Files.createDirectories(dir);
+        CafeOrders.write(dir, QuickstartCorpus.DEFAULT_SEED);
+        Files.writeString(dir.resolve(REWARD), text(REWARD));
+        return files;
+    }
+
+    private static void requireNew(List<Path> files) throws FileAlreadyExistsException {
+        for (Path file : files) {
+            if (Files.exists(file)) {
+                throw new FileAlreadyExistsException(file + ": already exists; remove it, or name another folder");
+            }
+        }
+    }
+
+    private static List<Path> written(Path dir, String start) throws IOException {
+        List<Path> recipes = RECIPES.stream().map(dir::resolve).toList();
+        requireNew(recipes);
+        Files.createDirectories(dir);
+        ChatExamples.write(dir, QuickstartCorpus.DEFAULT_SEED);
+        List<Path> written = new ArrayList<>();
+        for (Path recipe : recipes) {
+            Files.writeString(recipe, text(recipe.getFileName().toString()).replace("@MODEL@", start));
+            written.add(recipe);
+        }
+        return written;
+    }
+
+    private static String text(String name) throws IOException {
+        try (InputStream in = ExampleFolder.class.getResourceAsStream(name)) {
+            return new String(in.readAllBytes(), StandardCharsets.UTF_8);
+        }
+    }
+}

@@ -1,2 +1,0 @@
-/** Files of a run for workers on machines that share no folder with its coordinator. */
-package org.steelworks.ops.jobs.copy;

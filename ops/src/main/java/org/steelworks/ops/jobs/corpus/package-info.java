@@ -1,2 +1,0 @@
-/** The bundled corpus of the quickstart and its exam, made from a seed. */
-package org.steelworks.ops.jobs.corpus;

@@ -1,2 +1,0 @@
-/** What an exported model says besides its weights: origin, scores and prompt. Shared by export and download. */
-package org.steelworks.ops.jobs.export;

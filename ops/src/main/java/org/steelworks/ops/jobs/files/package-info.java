@@ -1,2 +1,0 @@
-/** The folder of a run: its recipe, lock, event log, step records and checkpoints. */
-package org.steelworks.ops.jobs.files;

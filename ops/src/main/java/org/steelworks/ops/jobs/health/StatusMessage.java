@@ -1,4 +1,0 @@
-package org.steelworks.ops.jobs.health;
-
-/** What nodes tell the status boards of other nodes; bound to Jackson CBOR. */
-public interface StatusMessage {}

@@ -1,2 +1,0 @@
-/** Message counts, delays and failures of a node's actors. */
-package org.steelworks.ops.jobs.health;

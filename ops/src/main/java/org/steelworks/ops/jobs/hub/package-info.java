@@ -1,2 +1,0 @@
-/** Downloads models from a Hugging Face hub into the cache that {@code huggingface_hub} uses. */
-package org.steelworks.ops.jobs.hub;

@@ -1,2 +1,0 @@
-/** This machine's memory and GPUs, and the command line and environment of child processes. */
-package org.steelworks.ops.jobs.machine;

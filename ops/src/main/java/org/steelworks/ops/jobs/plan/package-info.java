@@ -1,2 +1,0 @@
-/** Measurements from which the time of a training step is estimated. */
-package org.steelworks.ops.jobs.plan;

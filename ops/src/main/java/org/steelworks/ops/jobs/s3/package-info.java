@@ -1,2 +1,0 @@
-/** The client for S3-compatible storage, and the mirroring of a job's inputs and outputs. */
-package org.steelworks.ops.jobs.s3;

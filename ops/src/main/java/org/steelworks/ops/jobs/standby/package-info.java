@@ -1,2 +1,0 @@
-/** Copies of run folders and uploads on the other control nodes, for a takeover. */
-package org.steelworks.ops.jobs.standby;

@@ -1,2 +1,0 @@
-/** Files that users send to a cluster for their jobs: stored by content, separately for each token, until they expire. */
-package org.steelworks.ops.jobs.upload;

@@ -1,2 +1,0 @@
-/** Which program this is. */
-package org.steelworks.ops.jobs.version;

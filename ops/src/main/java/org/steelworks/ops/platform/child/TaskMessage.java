@@ -1,0 +1,26 @@
+package org.steelworks.ops.platform.child;
+
+import org.steelworks.core.reason.Reason;
+
+/** What a task's process sends to its parent. */
+sealed interface TaskMessage {
+    record Activity(String text) implements TaskMessage {}
+
+    record Progress(Reason reason) implements TaskMessage {}
+
+    record Part(Object value) implements TaskMessage {}
+
+    record Note(String sentence) implements TaskMessage {}
+
+    record Result(Object value) implements TaskMessage {}
+
+    record Failure(Throwable thrown) implements TaskMessage {}
+
+    enum Abort implements TaskMessage {
+        MEMORY,
+        STACK,
+        RESULT_SIZE,
+        /** Not sent: the parent found the end of the stream. */
+        EXITED
+    }
+}

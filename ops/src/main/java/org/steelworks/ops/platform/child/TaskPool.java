@@ -1,0 +1,141 @@
+package org.steelworks.ops.platform.child;
+
+import java.io.IOException;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The processes for one kind of task. It limits how many work at a time, and keeps idle ones for later tasks. Thread-safe. */
+final class TaskPool {
+    private static final Logger LOG = LoggerFactory.getLogger(TaskPool.class);
+    private static final long IDLE_MINUTES = 5;
+    /** The scheduler and the download host limit the other kinds. */
+    private static final int MAX_QUEUED_REQUESTS = 256;
+
+    private final TaskSettings limits;
+    /** The first {@code limits.parallel()} of these may run. */
+    private final List<Thread> callers = new ArrayList<>();
+
+    /** The most recently used comes first. */
+    private final Deque<Idle> idle = new ArrayDeque<>();
+    /** Null unless {@link #keepReady} was called. */
+    private ChildTask.Kind spareKind;
+
+    /** @param timer completed by the task that takes the process */
+    private record Idle(TaskProcess process, CompletableFuture<Void> timer) {}
+
+    TaskPool(TaskSettings limits) {
+        this.limits = limits;
+    }
+
+    <R> R run(ChildTask<R> task, TaskListener listener) throws IOException {
+        // the process is released first, so that the next task in the queue can use it
+        try (TaskSession<R> session = begin(task, listener)) {
+            return session.result();
+        } finally {
+            leave();
+        }
+    }
+
+    <R> TaskSession<R> open(ChildTask<R> task) throws IOException {
+        try {
+            return begin(task, TaskListener.NONE);
+        } finally {
+            leave();
+        }
+    }
+
+    /** Waits for the task's turn, and runs it in a process that the caller then owns. */
+    private <R> TaskSession<R> begin(ChildTask<R> task, TaskListener listener) throws IOException {
+        try {
+            awaitTurn(task, listener);
+            listener.started();
+            TaskProcess process = take(task.kind());
+            try {
+                return new TaskSession<>(process.run(task, listener), this, process);
+            } catch (IOException | RuntimeException e) {
+                release(process);
+                throw e;
+            }
+        } catch (InterruptedException e) {
+            throw ChildTasks.interrupted(task);
+        }
+    }
+
+    void release(TaskProcess process) {
+        if (!process.isReusable() || !keep(process)) {
+            process.kill();
+            startSpare();
+        }
+    }
+
+    /** Starts a process ahead of the first task, and replaces the last one whenever it exits. */
+    synchronized void keepReady(ChildTask.Kind kind) {
+        spareKind = kind;
+        startSpare();
+    }
+
+    private synchronized void startSpare() {
+        if (spareKind != null && idle.stream().allMatch(each -> each.timer().isDone())) {
+            try {
+                TaskProcess spare = new TaskProcess(limits, spareKind);
+                spare.warmUp();
+                idle.push(new Idle(spare, new CompletableFuture<>()));
+            } catch (IOException e) {
+                LOG.warn("No process for {} could be started; the next task tries again", limits.section(), e);
+            }
+        }
+    }
+
+    private synchronized void awaitTurn(ChildTask<?> task, TaskListener listener)
+            throws InterruptedException, TaskAborted {
+        if (task.kind() == ChildTask.Kind.REQUEST && callers.size() - limits.parallel() >= MAX_QUEUED_REQUESTS) {
+            throw new TaskAborted(task.activity() + " was refused, because " + MAX_QUEUED_REQUESTS
+                    + " requests are already waiting: try again later");
+        }
+        callers.add(Thread.currentThread());
+        if (callers.size() > limits.parallel()) {
+            listener.queued(limits.parallel());
+        }
+        ChildTasks.requireWanted(task, listener);
+        while (callers.indexOf(Thread.currentThread()) >= limits.parallel()) {
+            wait(TaskProcess.POLL_MS);
+            ChildTasks.requireWanted(task, listener);
+        }
+    }
+
+    private synchronized void leave() {
+        callers.remove(Thread.currentThread());
+        notifyAll();
+    }
+
+    private synchronized TaskProcess take(ChildTask.Kind kind) throws IOException {
+        for (Idle next = idle.poll(); next != null; next = idle.poll()) {
+            if (next.timer().complete(null) && next.process().isReusable()) {
+                return next.process();
+            }
+            next.process().kill();
+        }
+        return new TaskProcess(limits, kind);
+    }
+
+    private synchronized boolean keep(TaskProcess process) {
+        idle.removeIf(each -> each.timer().isDone());
+        if (idle.size() >= limits.parallel()) {
+            return false;
+        }
+        CompletableFuture<Void> timer = new CompletableFuture<Void>().orTimeout(IDLE_MINUTES, TimeUnit.MINUTES);
+        idle.push(new Idle(process, timer));
+        var unused = timer.exceptionallyAsync(expired -> {
+            process.kill();
+            startSpare();
+            return null;
+        });
+        return true;
+    }
+}

@@ -1,0 +1,94 @@
+package org.steelworks.ops.platform.machine;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/**
+ * NVIDIA devices of this machine that this process may use; a worker sees one of them alone.
+ *
+ * @param names as {@code CUDA_VISIBLE_DEVICES} takes them
+ */
+public record CudaDevices(List<String> names) {
+    public static final String VARIABLE = "CUDA_VISIBLE_DEVICES";
+
+    private static final Pattern DEVICE_FILE = Pattern.compile("nvidia(\\d+)");
+    private static final Pattern UUID = Pattern.compile("(?m)^GPU UUID:\\s*(GPU-[0-9a-f-]+)\\s*$");
+    private static final Pattern MINOR = Pattern.compile("(?m)^Device Minor:\\s*(\\d+)\\s*$");
+
+    private static final AtomicReference<CudaDevices> FOUND = new AtomicReference<>(new CudaDevices(List.of()));
+
+    public CudaDevices {
+        names = List.copyOf(names);
+    }
+
+    /**
+     * Those of {@code CUDA_VISIBLE_DEVICES}, or without it all that the driver made a file for. Devices that were found stay
+     * in the list, so that the loss of one does not move the other slots.
+     */
+    public static CudaDevices here() {
+        return FOUND.updateAndGet(found -> found.names.isEmpty()
+                ? of(System.getenv(VARIABLE), Path.of("/dev"), Path.of("/proc/driver/nvidia/gpus"))
+                : found);
+    }
+
+    /** Names are UUIDs where the driver tells them all, because CUDA renumbers the devices when one disappears. */
+    static CudaDevices of(String visible, Path deviceFiles, Path descriptions) {
+        if (visible != null) {
+            return new CudaDevices(Arrays.stream(visible.split(","))
+                    .map(String::strip)
+                    .filter(name -> !name.isEmpty())
+                    .toList());
+        }
+        try (Stream<Path> files = Files.list(deviceFiles)) {
+            List<Integer> minors = files.map(
+                            file -> DEVICE_FILE.matcher(file.getFileName().toString()))
+                    .filter(Matcher::matches)
+                    .map(name -> Integer.valueOf(name.group(1)))
+                    .sorted()
+                    .toList();
+            Map<Integer, String> uuids = uuidsByMinor(descriptions);
+            return new CudaDevices(
+                    uuids.keySet().containsAll(minors)
+                            ? minors.stream().map(uuids::get).toList()
+                            : IntStream.range(0, minors.size())
+                                    .mapToObj(String::valueOf)
+                                    .toList());
+        } catch (IOException e) {
+            throw new UncheckedIOException(deviceFiles + " cannot be listed to find NVIDIA devices", e);
+        }
+    }
+
+    private static Map<Integer, String> uuidsByMinor(Path descriptions) {
+        Map<Integer, String> uuids = new HashMap<>();
+        try (Stream<Path> folders = Files.list(descriptions)) {
+            for (Path folder : folders.toList()) {
+                String text = Files.readString(folder.resolve("information"));
+                Matcher uuid = UUID.matcher(text);
+                Matcher minor = MINOR.matcher(text);
+                if (uuid.find() && minor.find()) {
+                    uuids.put(Integer.valueOf(minor.group(1)), uuid.group(1));
+                }
+            }
+            return uuids;
+        } catch (IOException e) {
+            // no driver, or a container that hides its files
+            return Map.of();
+        }
+    }
+
+    /** Variables for the worker of a slot: slots take the devices in turn. */
+    public Map<String, String> environment(int slot) {
+        return names.isEmpty() ? Map.of() : Map.of(VARIABLE, names.get(slot % names.size()));
+    }
+}

@@ -1,0 +1,21 @@
+package org.steelworks.ops.platform.machine;
+
+import java.util.Map;
+
+/** The tokens in a node's environment, which programs of a confined job must not inherit. */
+public final class NodeTokens {
+    private NodeTokens() {}
+
+    /** Removes the hub token and the cluster token from the environment of a process that is about to start. */
+    public static void removeFrom(Map<String, String> environment) {
+        removeHubToken(environment);
+        environment.remove("STEEL_TOKEN");
+    }
+
+    /** Changes an environment so that hub clients find no token in it, and do not open the token file. */
+    public static void removeHubToken(Map<String, String> environment) {
+        environment.remove("HF_TOKEN");
+        environment.remove("HUGGING_FACE_HUB_TOKEN");
+        environment.put("HF_TOKEN_PATH", "/dev/null");
+    }
+}

@@ -1,0 +1,33 @@
+package org.steelworks.ops.platform.machine;
+
+import org.steelworks.gpu.kernel.DeviceFacts;
+import org.steelworks.gpu.tensor.CudaDriver;
+import org.steelworks.gpu.tensor.DeviceMissingException;
+import org.steelworks.gpu.tensor.GpuSetup;
+import org.steelworks.gpu.tensor.Placement;
+
+/**
+ * What the workers of a machine can compute with.
+ *
+ * @param cpuBf16 whether the CPU has bf16 instructions
+ * @param gpus that are set up for this process
+ * @param gpuCapability of the first GPU: 80 for 8.0, and 0 without one
+ * @param gpuMemory bytes of the first GPU
+ */
+public record Processors(boolean cpuBf16, int gpus, int gpuCapability, long gpuMemory) {
+
+    /** Loads no libtorch and takes no GPU memory. */
+    public static Processors read() {
+        boolean bf16 = DeviceFacts.multipliesBfloat16(Placement.HOST);
+        Processors cpu = new Processors(bf16, 0, 0, 0);
+        GpuSetup setup = GpuSetup.here();
+        try {
+            return setup.ready()
+                    ? new Processors(bf16, setup.count(), CudaDriver.capability(), CudaDriver.memoryBytes())
+                    : cpu;
+        } catch (DeviceMissingException e) {
+            // a worker could not use a GPU that the driver cannot describe
+            return cpu;
+        }
+    }
+}

@@ -1,0 +1,80 @@
+package org.steelworks.ops.platform.machine;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+
+/**
+ * The memory that this process may use: the machine's, within the limits of its cgroup and of those above it. Both figures are 0
+ * where Linux does not tell them.
+ *
+ * @param total bytes
+ * @param available bytes that are free or can be freed
+ */
+public record SystemMemory(long total, long available) {
+    /** Where a version of cgroups keeps its figures. */
+    private record Layout(String mount, String limit, String usage, String statPrefix) {}
+
+    private static final Layout V1 =
+            new Layout("sys/fs/cgroup/memory", "memory.limit_in_bytes", "memory.usage_in_bytes", "total_");
+    private static final Layout V2 = new Layout("sys/fs/cgroup", "memory.max", "memory.current", "");
+
+    public static SystemMemory read() {
+        return read(Path.of("/"));
+    }
+
+    /** Reads {@code proc} and {@code sys} below {@code root}. */
+    static SystemMemory read(Path root) {
+        String meminfo = text(root.resolve("proc/meminfo"));
+        SystemMemory memory =
+                new SystemMemory(MachineText.memory(meminfo, "MemTotal"), MachineText.memory(meminfo, "MemAvailable"));
+        for (String line : text(root.resolve("proc/self/cgroup")).lines().toList()) {
+            // hierarchy, controllers (none in version 2), path
+            String[] fields = line.split(":", 3);
+            if (fields.length == 3
+                    && (fields[1].isEmpty() || List.of(fields[1].split(",")).contains("memory"))) {
+                Layout layout = fields[1].isEmpty() ? V2 : V1;
+                Path mount = root.resolve(layout.mount());
+                for (Path group = Path.of(mount + fields[2]); group.startsWith(mount); group = group.getParent()) {
+                    memory = memory.within(group, layout);
+                }
+            }
+        }
+        return memory;
+    }
+
+    private SystemMemory within(Path group, Layout layout) {
+        long limit = number(text(group.resolve(layout.limit())));
+        if (limit == 0) {
+            return this;
+        }
+        // usage includes cached files, which the kernel drops before it kills a process
+        String stat = text(group.resolve("memory.stat"));
+        long cached =
+                entry(stat, layout.statPrefix() + "active_file") + entry(stat, layout.statPrefix() + "inactive_file");
+        long used = Math.max(0, number(text(group.resolve(layout.usage()))) - cached);
+        return new SystemMemory(Math.min(total, limit), Math.min(available, Math.max(0, limit - used)));
+    }
+
+    private static long entry(String stat, String name) {
+        return stat.lines()
+                .filter(line -> line.startsWith(name + " "))
+                .mapToLong(line -> number(line.substring(name.length())))
+                .sum();
+    }
+
+    /** 0 for a missing value and for those that mean no limit: {@code max}, or a number near 2^63. */
+    private static long number(String text) {
+        String digits = text.strip();
+        return digits.matches("[0-9]{1,18}") ? Long.parseLong(digits) : 0;
+    }
+
+    private static String text(Path file) {
+        try {
+            return Files.readString(file);
+        } catch (IOException e) {
+            return "";
+        }
+    }
+}

@@ -1,0 +1,34 @@
+package org.steelworks.ops.platform.version;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.util.Properties;
+
+/**
+ * Versions of this program and of what it was built with.
+ *
+ * @param product as released
+ * @param build digest of its code, see {@link CodeDigest}: equal where two machines run the same
+ */
+public record ProductVersion(String product, String build, String libtorch, String djl) {
+    private static final String RESOURCE = "/steel-version.properties";
+
+    /** Reads them. */
+    public static ProductVersion read() {
+        try (InputStream in = ProductVersion.class.getResourceAsStream(RESOURCE)) {
+            if (in == null) {
+                throw new IOException("resource " + RESOURCE + " is missing from this build: rebuild Steelworks");
+            }
+            Properties written = new Properties();
+            written.load(in);
+            return new ProductVersion(
+                    written.getProperty("version"),
+                    CodeDigest.ofThisProgram(),
+                    written.getProperty("pytorch"),
+                    written.getProperty("djl"));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e.getMessage(), e);
+        }
+    }
+}

@@ -1,0 +1,2 @@
+/** Which program this is. */
+package org.steelworks.ops.platform.version;

@@ -1,0 +1,202 @@
+package org.steelworks.ops.remote.hub;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.security.DigestInputStream;
+import java.security.MessageDigest;
+import java.time.Duration;
+import java.util.HexFormat;
+import java.util.Optional;
+import java.util.function.LongConsumer;
+import org.steelworks.core.hub.HubException;
+import org.steelworks.ops.remote.hub.HubHttp.Response;
+import org.steelworks.ops.remote.hub.HubHttp.Transient;
+
+/**
+ * Downloads one file into its blob. The bytes go to one of its {@link PartialFiles}, which a later attempt continues. The blob gets
+ * its name only after size and checksum are verified. Not thread-safe.
+ */
+final class BlobDownload {
+    private static final int BUFFER_BYTES = 256 << 10;
+    private static final Duration LOCK_POLL = Duration.ofMillis(100);
+    /** In stall times: longer than all attempts of a process that is alive, and than its check of the checksum. */
+    private static final int LOCK_PATIENCE = 20;
+
+    /** Requests the file's bytes from an offset. The response has the status 200 or 206. */
+    interface Content {
+        Response from(long offset) throws HubException, Transient;
+    }
+
+    private final HubSettings settings;
+    private final HubHttp http;
+    private final Content content;
+    private final Path blob;
+    private final Path lockFile;
+    private final RemoteFile file;
+    private final HubProgress progress;
+    private final LongConsumer written;
+    private final PartialFiles partials;
+    private Path partial;
+
+    /** @param written hears how many of the file's bytes are on the disk */
+    BlobDownload(
+            HubSettings settings,
+            HubHttp http,
+            Content content,
+            Path blob,
+            Path lockFile,
+            RemoteFile file,
+            HubProgress progress,
+            LongConsumer written) {
+        this.settings = settings;
+        this.http = http;
+        this.content = content;
+        this.blob = blob;
+        this.lockFile = lockFile;
+        this.file = file;
+        this.progress = progress;
+        this.written = written;
+        this.partials = new PartialFiles(blob);
+    }
+
+    /** @throws IOException a {@link HubException} for a failure of the hub, any other for one of the disk */
+    void run() throws IOException {
+        BlobLock lock = lock();
+        try (lock) {
+            for (boolean first = true; !file.isAt(blob); first = false) {
+                partial = partials.resume();
+                if (first) {
+                    // Only once, so that two downloads without a working lock cannot keep deleting each other's files.
+                    partials.deleteExcept(partial);
+                }
+                try {
+                    complete();
+                } catch (IOException e) {
+                    boolean takenOver = !(e instanceof HubException) && Files.notExists(partial);
+                    if (!takenOver) {
+                        throw e;
+                    }
+                }
+            }
+            partials.deleteExcept(blob);
+        }
+    }
+
+    private void complete() throws IOException {
+        // the bytes of an earlier attempt may be what is wrong, so a mismatch gets one fresh attempt
+        for (int attempt = 0; attempt < 2; attempt++) {
+            transfer();
+            if (verified()) {
+                Files.move(partial, blob, StandardCopyOption.ATOMIC_MOVE);
+                return;
+            }
+            Files.write(partial, new byte[0]);
+        }
+        Files.delete(partial);
+        throw new HubException(
+                HubException.Kind.FAILED,
+                file.name() + " arrived twice with another size or checksum than expected, and was discarded",
+                "check the proxy, or set " + http.origin().variable() + " to another "
+                        + http.origin().kind());
+    }
+
+    private BlobLock lock() throws IOException {
+        long seen = -1;
+        long seenNs = 0;
+        while (true) {
+            Optional<BlobLock> lock = BlobLock.tryTake(lockFile);
+            if (lock.isPresent()) {
+                return lock.get();
+            }
+            if (seen < 0) {
+                progress.note("Waiting for another process that downloads " + file.name());
+            }
+            long size = partials.longest().toFile().length();
+            if (size != seen) {
+                seen = size;
+                seenNs = System.nanoTime();
+                written.accept(size);
+            } else if (System.nanoTime() - seenNs > settings.stall().toNanos() * LOCK_PATIENCE) {
+                throw new HubException(
+                        HubException.Kind.FAILED,
+                        "another process holds " + lockFile + " and makes no progress with " + file.name(),
+                        "end that process and run the command again");
+            }
+            Retries.pause(LOCK_POLL);
+        }
+    }
+
+    private void transfer() throws IOException {
+        try (FileChannel out = FileChannel.open(partial, StandardOpenOption.WRITE)) {
+            Retries retries = new Retries(settings, progress);
+            long furthest = out.size();
+            while (out.size() < file.size()) {
+                try {
+                    receive(out);
+                } catch (Transient e) {
+                    if (out.size() > furthest) {
+                        furthest = out.size();
+                        retries.progressed();
+                    }
+                    retries.after(e);
+                }
+            }
+            out.force(true);
+        }
+    }
+
+    /** Reads one response into the file. */
+    private void receive(FileChannel out) throws IOException, Transient {
+        long at = out.size();
+        try (Response response = content.from(at)) {
+            if (response.status() == 200) {
+                at = 0;
+            } else if (!response.header("Content-Range").startsWith("bytes " + at + "-")) {
+                out.truncate(0);
+                throw http.broken(file.name(), new IOException("the server sent another range"));
+            }
+            out.truncate(at).position(at);
+            byte[] buffer = new byte[BUFFER_BYTES];
+            while (at < file.size()) {
+                written.accept(at);
+                Retries.checkInterrupt();
+                ByteBuffer bytes = ByteBuffer.wrap(buffer, 0, read(response, buffer, at));
+                while (bytes.hasRemaining()) {
+                    at += out.write(bytes);
+                }
+            }
+            written.accept(at);
+        }
+    }
+
+    private int read(Response response, byte[] buffer, long at) throws Transient {
+        try {
+            int count = response.body().read(buffer);
+            if (count < 0) {
+                throw new IOException("it ended after " + at + " of " + file.size() + " bytes");
+            }
+            return count;
+        } catch (IOException e) {
+            throw http.broken(file.name(), e);
+        }
+    }
+
+    /** Checks what is on the disk, whoever wrote it. */
+    private boolean verified() throws IOException {
+        if (Files.size(partial) != file.size()) {
+            return false;
+        }
+        MessageDigest digest = file.digest();
+        try (InputStream in = new DigestInputStream(Files.newInputStream(partial), digest)) {
+            in.transferTo(OutputStream.nullOutputStream());
+        }
+        return HexFormat.of().formatHex(digest.digest()).equals(file.checksum());
+    }
+}

@@ -1,0 +1,122 @@
+package org.steelworks.ops.remote.hub;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.FileSystemException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import org.steelworks.core.hub.HubCache;
+import org.steelworks.core.hub.HubName;
+import org.steelworks.core.io.Disk;
+
+/**
+ * One repository in the cache, in the layout of {@code huggingface_hub}. Safe for several threads and processes.
+ *
+ * <pre>
+ * models--OWNER--NAME/blobs/CHECKSUM[.steel-ID.incomplete]
+ *                    /snapshots/COMMIT/FILE    a link to its blob
+ *                    /.no_exist/COMMIT/FILE    empty; the commit has no such file
+ *                    /refs/REVISION            the commit that a branch or tag last stood for
+ * .locks/models--OWNER--NAME/CHECKSUM.lock
+ * </pre>
+ */
+final class CachedRepository {
+    private final Path root;
+
+    CachedRepository(Path cache, HubName name) {
+        this.root = HubCache.repository(cache, name);
+    }
+
+    Path snapshot(HubName pinned) {
+        return root.resolve("snapshots").resolve(pinned.revision());
+    }
+
+    /** The folders of all commits that the cache has files of. */
+    List<Path> snapshots() {
+        try {
+            return Disk.list(root.resolve("snapshots"));
+        } catch (IOException e) {
+            return List.of();
+        }
+    }
+
+    Path blob(RemoteFile file) {
+        return root.resolve("blobs").resolve(file.checksum());
+    }
+
+    /** The longest unfinished download of a file. It may not exist. */
+    Path partial(RemoteFile file) {
+        return new PartialFiles(blob(file)).longest();
+    }
+
+    Path lock(RemoteFile file) {
+        return root.resolveSibling(".locks").resolve(root.getFileName()).resolve(file.checksum() + ".lock");
+    }
+
+    boolean hasBlob(RemoteFile file) {
+        return file.isAt(blob(file));
+    }
+
+    /** The commit that a name stood for when the hub was last asked. */
+    Optional<HubName> pinned(HubName name) {
+        return HubCache.pinned(root, name);
+    }
+
+    private Path ref(HubName name) {
+        return HubCache.ref(root, name);
+    }
+
+    /** Records the commit that a name stands for. */
+    void remember(HubName name, HubName pinned) throws IOException {
+        if (!pinned(name).equals(Optional.of(pinned))) {
+            Files.createDirectories(ref(name).getParent());
+            Path temporary = Files.writeString(temporary(), pinned.revision(), StandardCharsets.US_ASCII);
+            Files.move(temporary, ref(name), StandardCopyOption.ATOMIC_MOVE);
+        }
+    }
+
+    /** Whether the cache has the file, or knows that the commit has none. */
+    boolean knows(HubName pinned, String file) {
+        return Files.isRegularFile(snapshot(pinned).resolve(file)) || Files.exists(absence(pinned, file));
+    }
+
+    private Path absence(HubName pinned, String file) {
+        return root.resolve(".no_exist").resolve(pinned.revision()).resolve(file);
+    }
+
+    void markAbsent(HubName pinned, String file) throws IOException {
+        if (!knows(pinned, file)) {
+            Files.createDirectories(absence(pinned, file).getParent());
+            Files.write(absence(pinned, file), new byte[0]);
+        }
+    }
+
+    /** Makes a verified blob a file of the snapshot. */
+    void link(HubName pinned, RemoteFile file) throws IOException {
+        Path snapshot = Files.createDirectories(snapshot(pinned));
+        Path temporary = temporary();
+        try {
+            try {
+                Files.createSymbolicLink(temporary, snapshot.relativize(blob(file)));
+            } catch (FileSystemException | UnsupportedOperationException noLinks) {
+                Files.copy(blob(file), temporary);
+            }
+            Files.move(temporary, snapshot.resolve(file.name()), StandardCopyOption.ATOMIC_MOVE);
+        } finally {
+            Files.deleteIfExists(temporary);
+        }
+    }
+
+    private Path temporary() {
+        return root.resolve(UUID.randomUUID() + ".tmp");
+    }
+
+    /** Bytes that the cache's disk has free. */
+    long freeBytes() throws IOException {
+        return Files.getFileStore(Files.createDirectories(root)).getUsableSpace();
+    }
+}

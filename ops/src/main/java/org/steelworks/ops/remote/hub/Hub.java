@@ -1,0 +1,274 @@
+package org.steelworks.ops.remote.hub;
+
+import java.io.IOException;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.steelworks.checkpoint.huggingface.ModelLicence;
+import org.steelworks.checkpoint.huggingface.PeftConfig;
+import org.steelworks.core.hub.HubException;
+import org.steelworks.core.hub.HubException.Kind;
+import org.steelworks.core.hub.HubModels;
+import org.steelworks.core.hub.HubName;
+import org.steelworks.core.hub.HubPart;
+import org.steelworks.core.hub.HubUse;
+import org.steelworks.core.recipe.ModelConfigReader;
+
+/**
+ * Turns hub names into folders of the cache, and downloads what these lack. A commit that is in the cache needs no network.
+ * A branch is looked up each time; where that fails, its cached commit is used. Blocks on network and disk until it is
+ * done or the thread is interrupted. Thread-safe.
+ */
+public final class Hub implements HubModels {
+    private static final String OTHER_CACHE = "set HF_HOME to another folder";
+
+    private final HubSettings settings;
+    private final HubProgress progress;
+    private final boolean mayConnect;
+
+    public Hub(HubSettings settings, HubProgress progress) {
+        this(settings, progress, true);
+    }
+
+    private Hub(HubSettings settings, HubProgress progress, boolean mayConnect) {
+        this.settings = settings;
+        this.progress = progress;
+        this.mayConnect = mayConnect;
+    }
+
+    /** One that only reads the cache, for threads that must not wait for a network. */
+    public static Hub cacheOnly(HubSettings settings) {
+        return new Hub(settings, HubProgress.NONE, false);
+    }
+
+    /**
+     * Asks the hub, without a token, whether it serves a model's files. The cache is not consulted.
+     *
+     * @throws HubException if the model is private, gated or unknown, or the hub cannot be asked
+     */
+    public static void requirePublic(HubSettings settings, HubName name) throws HubException {
+        if (settings.offline()) {
+            throw new HubException(Kind.FAILED, "HF_HUB_OFFLINE is set on the node", "unset it");
+        }
+        new RemoteCommit(settings.anonymous(), name, false, HubProgress.NONE).requireAccess();
+    }
+
+    @Override
+    public Path folder(HubName pinned) {
+        return cache(pinned).snapshot(pinned);
+    }
+
+    @Override
+    public HubName pin(HubUse use) throws HubException {
+        return resolve(use.name(), use.part(), false);
+    }
+
+    /** The folder with a part of a model, complete and verified. */
+    public Path fetch(HubName name, HubPart part) throws HubException {
+        return folder(resolve(name, part, true));
+    }
+
+    /**
+     * The folder of a whole model or of a PEFT adapter, whose base is not fetched. Recipes do not take an adapter by its hub name,
+     * because the base that it names would escape the check of what their owner may read.
+     */
+    public Path fetchModelOrAdapter(HubName name) throws HubException {
+        return folder(resolve(name, HubPart.MODEL, true, true));
+    }
+
+    private HubName resolve(HubName name, HubPart part, boolean whole) throws HubException {
+        return resolve(name, part, whole, false);
+    }
+
+    /** @param whole false to download only what reading a recipe takes */
+    private HubName resolve(HubName name, HubPart part, boolean whole, boolean adapters) throws HubException {
+        CachedRepository cache = cache(name);
+        Optional<HubName> copy = cache.pinned(name)
+                .filter(pinned -> RepositoryFiles.hasAdapter(folder(pinned))
+                        ? adapters || part == HubPart.TOKENIZER
+                        : usable(folder(pinned), part, whole));
+        if (!mayConnect || settings.offline()) {
+            return copy.orElseThrow(() -> notCached(name, part));
+        }
+        if (name.pinned()
+                && copy.isPresent()
+                && RepositoryFiles.small(part, whole).stream().allMatch(file -> cache.knows(name, file))) {
+            return name;
+        }
+        RemoteCommit commit;
+        try {
+            commit = new RemoteCommit(settings, name, copy.isEmpty(), progress);
+        } catch (HubException e) {
+            HubName cached = copy.orElseThrow(() -> withOtherCopy(e, name, part));
+            progress.note("Using the cached " + cached + ", because " + e.reason());
+            return cached;
+        }
+        if (!adapters || !RepositoryFiles.isAdapter(commit.fileNames())) {
+            RepositoryFiles.require(commit.fileNames(), part);
+        }
+        try {
+            download(commit, part, whole);
+            cache.remember(name, commit.name());
+            return commit.name();
+        } catch (HubException e) {
+            throw e;
+        } catch (IOException e) {
+            throw unwritable(e);
+        }
+    }
+
+    private static boolean usable(Path snapshot, HubPart part, boolean whole) {
+        if (whole) {
+            return RepositoryFiles.usable(snapshot, part);
+        }
+        return part == HubPart.TOKENIZER || RepositoryFiles.usable(snapshot, HubPart.CONFIG);
+    }
+
+    private void download(RemoteCommit commit, HubPart part, boolean whole) throws IOException {
+        HubName name = commit.name();
+        Set<String> listed = commit.fileNames();
+        List<String> small = RepositoryFiles.small(part, whole);
+        Stream<String> licences = small.contains(ModelLicence.FILE)
+                ? listed.stream().filter(ModelLicence::isLicenceFile)
+                : Stream.empty();
+        download(
+                commit,
+                Stream.concat(small.stream().filter(listed::contains), licences)
+                        .distinct()
+                        .toList());
+        for (String file : small) {
+            if (!listed.contains(file)) {
+                cache(name).markAbsent(name, file);
+            }
+        }
+        // weights come last, so a snapshot with all its weights is complete
+        if (whole && part == HubPart.MODEL && RepositoryFiles.isAdapter(listed)) {
+            download(
+                    commit,
+                    Stream.of(PeftConfig.FILE, PeftConfig.BASE_FILE)
+                            .filter(listed::contains)
+                            .toList());
+            download(commit, List.of(PeftConfig.WEIGHTS));
+        } else if (whole && part == HubPart.MODEL) {
+            List<String> weights = RepositoryFiles.weights(folder(name));
+            if (!listed.containsAll(weights)) {
+                throw RepositoryFiles.badIndex("names files that the repository does not have");
+            }
+            requireSupported(folder(name).resolve(RepositoryFiles.CONFIG));
+            download(commit, weights);
+        }
+    }
+
+    /** Nobody should wait for gigabytes to learn that the model cannot be used. */
+    private static void requireSupported(Path config) throws IOException {
+        try {
+            ModelConfigReader.read(ModelConfigReader.text(config), RepositoryFiles.CONFIG);
+        } catch (IllegalArgumentException e) {
+            throw new HubException(Kind.UNSUPPORTED, e.getMessage(), "name another model");
+        }
+    }
+
+    private void download(RemoteCommit commit, List<String> names) throws IOException {
+        HubName model = commit.name();
+        CachedRepository cache = cache(model);
+        List<RemoteFile> missing = new ArrayList<>();
+        for (String name : names) {
+            Path file = folder(model).resolve(name);
+            long size = Files.isRegularFile(file) ? Files.size(file) : -1;
+            if (size < 0 || size != commit.known(name).map(RemoteFile::size).orElse(size)) {
+                missing.add(commit.describe(name));
+            }
+        }
+        List<RemoteFile> blobs =
+                missing.stream().filter(file -> !cache.hasBlob(file)).toList();
+        requireSpace(cache, blobs);
+        long total = blobs.stream().mapToLong(RemoteFile::size).sum();
+        long done = 0;
+        for (RemoteFile file : blobs) {
+            long before = done;
+            new BlobDownload(
+                            settings,
+                            commit.http(),
+                            from -> commit.content(file.name(), from),
+                            cache.blob(file),
+                            cache.lock(file),
+                            file,
+                            progress,
+                            at -> progress.bytes(model, before + at, total))
+                    .run();
+            done += file.size();
+        }
+        // linked together, so an interrupted download leaves no tokenizer without its configuration
+        for (RemoteFile file : missing) {
+            cache.link(model, file);
+        }
+    }
+
+    private void requireSpace(CachedRepository cache, List<RemoteFile> blobs) throws IOException {
+        long needed = blobs.stream()
+                .filter(file -> !cache.hasBlob(file))
+                .mapToLong(file -> file.size() - cache.partial(file).toFile().length())
+                .sum();
+        if (needed > 0 && needed > cache.freeBytes()) {
+            throw new HubException(
+                    Kind.FAILED,
+                    "the download needs " + size(needed) + ", but the disk of " + settings.cache() + " has "
+                            + size(cache.freeBytes()) + " free",
+                    "free some space, or " + OTHER_CACHE);
+        }
+    }
+
+    /** A number of bytes in the decimal units of the hub's pages. */
+    public static String size(long bytes) {
+        if (bytes < 1e6) {
+            return (bytes + 999) / 1000 + " kB";
+        }
+        return bytes < 1e9
+                ? String.format(Locale.ROOT, "%.1f MB", bytes / 1e6)
+                : String.format(Locale.ROOT, "%.2f GB", bytes / 1e9);
+    }
+
+    private HubException unwritable(IOException e) throws HubException {
+        Retries.checkInterrupt();
+        String why = e instanceof AccessDeniedException ? "permission denied" : e.getMessage();
+        return new HubException(
+                Kind.FAILED,
+                "the cache " + settings.cache() + " cannot be written (" + why + ")",
+                "free some space or fix its permissions and run the command again, or " + OTHER_CACHE);
+    }
+
+    private HubException notCached(HubName name, HubPart part) {
+        String reason = "the cache " + settings.cache() + " has no complete copy of that hub model";
+        return withOtherCopy(
+                settings.offline()
+                        ? new HubException(
+                                Kind.NOT_FOUND,
+                                reason + " while HF_HUB_OFFLINE is set",
+                                "check the name, or unset HF_HUB_OFFLINE to download it")
+                        : new HubException(
+                                Kind.NOT_FOUND, reason, "set HF_HOME as it was when the run began, or resume the run"),
+                name,
+                part);
+    }
+
+    /** A branch may have moved to a commit of which only the configuration was fetched. */
+    private HubException withOtherCopy(HubException e, HubName name, HubPart part) {
+        return cache(name).snapshots().stream()
+                .filter(snapshot -> !name.pinned() && RepositoryFiles.usable(snapshot, part))
+                .flatMap(snapshot -> HubName.ofSnapshot(snapshot).stream())
+                .findFirst()
+                .map(other -> new HubException(e.kind(), e.reason(), e.advice() + ", or name the cached " + other))
+                .map(advised -> e.isTemporary() ? advised.asTemporary() : advised)
+                .orElse(e);
+    }
+
+    private CachedRepository cache(HubName name) {
+        return new CachedRepository(settings.cache(), name);
+    }
+}

@@ -1,0 +1,284 @@
+package org.steelworks.ops.remote.hub;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.Authenticator;
+import java.net.HttpURLConnection;
+import java.net.PasswordAuthentication;
+import java.net.SocketTimeoutException;
+import java.net.URI;
+import java.net.URISyntaxException;
+import java.net.UnknownHostException;
+import java.security.cert.CertificateException;
+import java.time.Duration;
+import java.util.Optional;
+import javax.net.ssl.HttpsURLConnection;
+import javax.net.ssl.SSLSocketFactory;
+import org.steelworks.core.hub.HubException;
+import org.steelworks.core.hub.HubException.Kind;
+
+/**
+ * Single requests to a hub or a package index. It follows redirects itself, so that the token goes only to the scheme, host and port of the
+ * endpoint. It uses {@link HttpURLConnection}, because Java's newer client cannot limit the silence within a body.
+ * Not thread-safe.
+ */
+final class HubHttp {
+    private static final int MAX_REDIRECTS = 10;
+    private static final int CONNECT_MS = 10_000;
+
+    static {
+        // by default Java does not send a proxy's password when it opens a tunnel; curl and Python do
+        System.getProperties().putIfAbsent("jdk.http.auth.tunneling.disabledSchemes", "");
+    }
+
+    /** A failure that a later attempt may not have. */
+    static final class Transient extends Exception {
+        final HubException failure;
+        /** How long the server asks clients to wait; zero where it does not say. */
+        final Duration retryAfter;
+
+        Transient(HubException failure, Duration retryAfter) {
+            super(failure);
+            this.failure = failure.asTemporary();
+            this.retryAfter = retryAfter;
+        }
+    }
+
+    /** A response whose status and headers have arrived. */
+    record Response(HttpURLConnection connection, int status) implements AutoCloseable {
+        /** Empty where the header is missing. */
+        String header(String name) {
+            return Optional.ofNullable(connection.getHeaderField(name)).orElse("");
+        }
+
+        InputStream body() throws IOException {
+            return connection.getInputStream();
+        }
+
+        @Override
+        public void close() {
+            connection.disconnect();
+        }
+    }
+
+    private final HubSettings settings;
+    private final URI endpoint;
+    private final Origin origin;
+    private SSLSocketFactory sockets;
+    private boolean answered;
+
+    HubHttp(HubSettings settings, Origin origin) {
+        this.settings = settings;
+        this.endpoint = origin.address();
+        this.origin = origin;
+    }
+
+    static boolean isHttp(URI address) {
+        return "http".equalsIgnoreCase(address.getScheme()) || "https".equalsIgnoreCase(address.getScheme());
+    }
+
+    static int port(URI address) {
+        return address.getPort() >= 0 ? address.getPort() : "https".equalsIgnoreCase(address.getScheme()) ? 443 : 80;
+    }
+
+    /** What messages call the hub. */
+    String hub() {
+        return host(endpoint);
+    }
+
+    private static String host(URI address) {
+        return address.getHost() + (address.getPort() < 0 ? "" : ":" + address.getPort());
+    }
+
+    Origin origin() {
+        return origin;
+    }
+
+    /** The connection broke while {@code what} was read. */
+    Transient broken(String what, IOException e) {
+        return new Transient(
+                new HubException(
+                        Kind.FAILED,
+                        "the connection to " + hub() + " broke during the download of " + what + " (" + cause(e) + ")",
+                        "run the command again to resume it, or set " + origin.variable() + " to a mirror"),
+                Duration.ZERO);
+    }
+
+    boolean hasToken() {
+        return origin.authorization().isPresent();
+    }
+
+    /**
+     * Sends a request. A {@code HEAD} ends at a redirect that states the file's checksum and size.
+     *
+     * @param path below the endpoint, encoded
+     * @param from the first byte that is wanted
+     * @return a response with any status but 408, 429 and 5xx
+     */
+    Response send(String method, String path, long from) throws HubException, Transient {
+        return send(method, URI.create(endpoint + path), from);
+    }
+
+    Response send(String method, URI first, long from) throws HubException, Transient {
+        URI address = first;
+        for (int redirects = 0; redirects <= MAX_REDIRECTS; redirects++) {
+            Response response = sendOnce(method, address, from);
+            boolean described = method.equals("HEAD")
+                    && !response.header("X-Linked-Etag").isEmpty()
+                    && !response.header("X-Linked-Size").isEmpty();
+            if (response.status() / 100 != 3 || described) {
+                return unlessBusy(response, address);
+            }
+            try (response) {
+                address = redirected(address, response.header("Location"));
+            }
+        }
+        throw badRedirect();
+    }
+
+    private URI redirected(URI from, String location) throws HubException {
+        try {
+            URI to = from.resolve(new URI(location.replace(" ", "%20")));
+            if (location.isEmpty() || !isHttp(to) || to.getHost() == null) {
+                throw badRedirect();
+            }
+            return to;
+        } catch (URISyntaxException e) {
+            throw badRedirect();
+        }
+    }
+
+    private HubException badRedirect() {
+        return new HubException(
+                Kind.FAILED, hub() + " redirects in a circle or to an invalid address", "check " + origin.variable());
+    }
+
+    private Response sendOnce(String method, URI address, long from) throws HubException, Transient {
+        ProxyChoice proxy = ProxyChoice.of(settings, address);
+        boolean connected = false;
+        try {
+            HttpURLConnection connection = open(address, proxy);
+            connection.setRequestMethod(method);
+            if (from > 0) {
+                connection.setRequestProperty("Range", "bytes=" + from + "-");
+            }
+            connection.connect();
+            connected = true;
+            Response response = new Response(connection, connection.getResponseCode());
+            if (response.status() == HttpURLConnection.HTTP_PROXY_AUTH) {
+                response.close();
+                throw proxyLogin(proxy);
+            }
+            answered = true;
+            return response;
+        } catch (HubException e) {
+            throw e;
+        } catch (IOException e) {
+            String where = host(address) + proxy.described();
+            if (e.getCause() instanceof CertificateException) {
+                throw new HubException(
+                        Kind.NOT_FOUND,
+                        "the certificate of " + where + " is not trusted",
+                        "name the PEM file of its authority in REQUESTS_CA_BUNDLE");
+            }
+            if (String.valueOf(e.getMessage()).matches("Unable to tunnel.* 407.*")) {
+                throw proxyLogin(proxy);
+            }
+            HubException failure = new HubException(
+                    answered ? Kind.FAILED : Kind.NOT_FOUND,
+                    "the " + origin.kind() + " cannot be reached at " + where + " (" + cause(e) + ")",
+                    "check the name, the network and the proxy settings, or set " + origin.variable() + " to a mirror");
+            // a machine without a network is told so at once
+            if (!answered && (!connected || e instanceof SocketTimeoutException)) {
+                throw e instanceof UnknownHostException ? failure : failure.asTemporary();
+            }
+            throw new Transient(failure, Duration.ZERO);
+        }
+    }
+
+    private static HubException proxyLogin(ProxyChoice proxy) {
+        return new HubException(
+                Kind.FAILED,
+                "the connection" + proxy.described() + " needs a valid user and password (HTTP 407)",
+                "write them into the proxy variable, as in https_proxy=http://user:password@host:port");
+    }
+
+    /** A few words for a failure of the network. */
+    static String cause(IOException e) {
+        if (e instanceof UnknownHostException) {
+            return "unknown host";
+        }
+        if (e instanceof SocketTimeoutException) {
+            return "timed out";
+        }
+        return e.getMessage() == null ? e.getClass().getSimpleName() : e.getMessage();
+    }
+
+    private HttpURLConnection open(URI address, ProxyChoice proxy) throws IOException {
+        HttpURLConnection connection = (HttpURLConnection) address.toURL().openConnection(proxy.proxy());
+        if (connection instanceof HttpsURLConnection secure) {
+            sockets = sockets == null ? TrustedCertificates.sockets(settings) : sockets;
+            secure.setSSLSocketFactory(sockets);
+        }
+        if (proxy.login() != null) {
+            connection.setAuthenticator(new ProxyLogin(proxy.login()));
+        }
+        int stall = (int) settings.stall().toMillis();
+        connection.setInstanceFollowRedirects(false);
+        connection.setConnectTimeout(Math.min(CONNECT_MS, stall));
+        connection.setReadTimeout(stall);
+        connection.setRequestProperty("User-Agent", "steelworks");
+        connection.setRequestProperty("Accept", "*/*");
+        connection.setRequestProperty("Accept-Encoding", "identity");
+        boolean own = address.getScheme().equalsIgnoreCase(endpoint.getScheme())
+                && address.getHost().equalsIgnoreCase(endpoint.getHost())
+                && port(address) == port(endpoint);
+        if (own && hasToken()) {
+            connection.setRequestProperty(
+                    "Authorization", origin.authorization().orElseThrow());
+        }
+        return connection;
+    }
+
+    private Response unlessBusy(Response response, URI address) throws Transient {
+        int status = response.status();
+        if (status != 408 && status != 429 && status < 500) {
+            return response;
+        }
+        try (response) {
+            Duration wait = Retries.requested(
+                    response.header("Retry-After"), status == 429 ? response.header("RateLimit") : "");
+            String later = "try again " + (wait.isZero() ? "later" : "in " + wait.toSeconds() + " s");
+            throw new Transient(
+                    status == 429
+                            ? new HubException(
+                                    Kind.FAILED,
+                                    host(address) + " limits the rate of requests (HTTP 429)",
+                                    later + origin.higherLimit())
+                            : new HubException(
+                                    Kind.FAILED,
+                                    host(address) + " is not available (HTTP " + status + ")",
+                                    later + ", or set " + origin.variable() + " to a mirror"),
+                    wait);
+        }
+    }
+
+    /** Gives the credentials to a proxy only, and only once, so that a wrong password locks no account. */
+    private static final class ProxyLogin extends Authenticator {
+        private PasswordAuthentication login;
+
+        ProxyLogin(PasswordAuthentication login) {
+            this.login = login;
+        }
+
+        @Override
+        protected PasswordAuthentication getPasswordAuthentication() {
+            if (getRequestorType() != RequestorType.PROXY) {
+                return null;
+            }
+            PasswordAuthentication once = login;
+            login = null;
+            return once;
+        }
+    }
+}

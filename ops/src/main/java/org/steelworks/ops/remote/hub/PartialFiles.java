@@ -1,0 +1,70 @@
+package org.steelworks.ops.remote.hub;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Comparator;
+import java.util.List;
+import java.util.UUID;
+import java.util.stream.Stream;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The unfinished downloads of one blob. Each download writes its own file, because {@code flock} succeeds for everybody on some
+ * cluster file systems. It resumes from a copy: the writer of a renamed file could still change it after it was verified.
+ */
+record PartialFiles(Path blob) {
+    private static final String OWN = ".steel-";
+    private static final String SUFFIX = ".incomplete";
+
+    /** The file from which a download resumes. It may not exist. */
+    Path longest() {
+        return all().stream()
+                .max(Comparator.comparingLong(file -> file.toFile().length()))
+                .orElse(shared());
+    }
+
+    /** Creates a file with the bytes of the longest download so far. */
+    Path resume() throws IOException {
+        Path earlier = longest();
+        Path own = Files.createDirectories(blob.getParent())
+                .resolve(blob.getFileName() + OWN + UUID.randomUUID() + SUFFIX);
+        try {
+            return Files.isRegularFile(earlier) && Files.isReadable(earlier)
+                    ? Files.copy(earlier, own)
+                    : Files.createFile(own);
+        } catch (IOException e) {
+            Files.deleteIfExists(own);
+            if (Files.exists(earlier)) {
+                throw e;
+            }
+            return Files.createFile(own);
+        }
+    }
+
+    void deleteExcept(Path kept) {
+        for (Path file : all()) {
+            try {
+                if (!file.equals(kept)) {
+                    Files.deleteIfExists(file);
+                }
+            } catch (IOException e) {
+                LoggerFactory.getLogger(PartialFiles.class)
+                        .warn("the partial download {} cannot be deleted: {}", file, e.toString());
+            }
+        }
+    }
+
+    /** The file of earlier versions of Steelworks and {@code huggingface_hub}. */
+    private Path shared() {
+        return blob.resolveSibling(blob.getFileName() + SUFFIX);
+    }
+
+    private List<Path> all() {
+        return Stream.ofNullable(blob.getParent().toFile().list())
+                .flatMap(Stream::of)
+                .filter(name -> name.startsWith(blob.getFileName() + OWN) || name.equals(blob.getFileName() + SUFFIX))
+                .map(blob::resolveSibling)
+                .toList();
+    }
+}

@@ -1,0 +1,87 @@
+package org.steelworks.ops.remote.hub;
+
+import java.net.InetSocketAddress;
+import java.net.PasswordAuthentication;
+import java.net.Proxy;
+import java.net.URI;
+import java.net.URLDecoder;
+import java.nio.charset.StandardCharsets;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.steelworks.core.hub.HubException;
+
+/**
+ * The proxy for one address, by {@code http_proxy}, {@code https_proxy}, {@code all_proxy} and {@code no_proxy}.
+ *
+ * @param login null where the variable has no credentials
+ */
+record ProxyChoice(Proxy proxy, PasswordAuthentication login) {
+    private static final Pattern ADDRESS = Pattern.compile(
+            "(?:(http|socks5h?)://)?(?:([^:]*)(?::(.*))?@)?([\\w.-]+|\\[[0-9a-f:]+])(?::([1-5]?[0-9]{1,4}|6[0-5][0-9]{3}))?/?",
+            Pattern.CASE_INSENSITIVE);
+    private static final String IPV4 = "[0-9]{1,3}(\\.[0-9]{1,3}){3}";
+
+    static ProxyChoice of(HubSettings settings, URI target) throws HubException {
+        String variable = target.getScheme().toLowerCase(Locale.ROOT) + "_proxy";
+        Optional<String> given = settings.first(variable, variable.toUpperCase(Locale.ROOT), "all_proxy", "ALL_PROXY");
+        String exceptions = settings.first("no_proxy", "NO_PROXY").orElse("");
+        if (given.isEmpty() || Stream.of(exceptions.split("[,\\s]+")).anyMatch(entry -> covers(entry, target))) {
+            return new ProxyChoice(Proxy.NO_PROXY, null);
+        }
+        Matcher address = ADDRESS.matcher(given.get());
+        try {
+            if (!address.matches() || given.get().matches("(?i)(?!http://|socks5h?://)\\w+://.*")) {
+                throw new IllegalArgumentException();
+            }
+            boolean socks = address.group(1) != null && !address.group(1).equalsIgnoreCase("http");
+            int port = address.group(5) != null ? Integer.parseInt(address.group(5)) : socks ? 1080 : 80;
+            return new ProxyChoice(
+                    new Proxy(
+                            socks ? Proxy.Type.SOCKS : Proxy.Type.HTTP,
+                            InetSocketAddress.createUnresolved(address.group(4), port)),
+                    address.group(2) == null
+                            ? null
+                            : new PasswordAuthentication(
+                                    decoded(address.group(2)),
+                                    decoded(address.group(3)).toCharArray()));
+        } catch (IllegalArgumentException e) {
+            // the value is not shown, because it may hold a password
+            throw new HubException(
+                    HubException.Kind.FAILED,
+                    "the proxy in " + variable + " or all_proxy is not a supported address",
+                    "write http://[user:password@]host:port or socks5://host:port");
+        }
+    }
+
+    private static String decoded(String text) {
+        return text == null ? "" : URLDecoder.decode(text.replace("+", "%2B"), StandardCharsets.UTF_8);
+    }
+
+    /** An entry of {@code no_proxy} is {@code *}, a domain with its subdomains, {@code host:port} or an IPv4 network. */
+    private static boolean covers(String entry, URI target) {
+        String host = target.getHost().toLowerCase(Locale.ROOT);
+        if (entry.matches(IPV4 + "/([12]?[0-9]|3[0-2])") && host.matches(IPV4)) {
+            int slash = entry.indexOf('/');
+            int free = 32 - Integer.parseInt(entry.substring(slash + 1));
+            return number(entry.substring(0, slash)) >> free == number(host) >> free;
+        }
+        String domain = "." + entry.toLowerCase(Locale.ROOT).replaceFirst("^\\*?\\.", "");
+        return entry.equals("*")
+                || ("." + host).endsWith(domain)
+                || ("." + host + ":" + HubHttp.port(target)).endsWith(domain);
+    }
+
+    private static long number(String address) {
+        return Stream.of(address.split("\\.")).mapToLong(Long::parseLong).reduce(0, (high, low) -> high * 256 + low);
+    }
+
+    /** For messages: empty, or words that name the proxy without its credentials. */
+    String described() {
+        return proxy.address() instanceof InetSocketAddress address
+                ? " through the proxy " + address.getHostString() + ":" + address.getPort()
+                : "";
+    }
+}

@@ -1,0 +1,224 @@
+package org.steelworks.ops.remote.hub;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import org.steelworks.core.hub.HubException;
+import org.steelworks.core.hub.HubException.Kind;
+import org.steelworks.core.hub.HubName;
+import org.steelworks.ops.remote.hub.HubHttp.Response;
+import org.steelworks.ops.remote.hub.HubHttp.Transient;
+
+/** One commit of a repository, as the hub describes it. Not thread-safe. */
+final class RemoteCommit {
+    private static final ObjectMapper JSON = new ObjectMapper();
+    /** A listing of 100,000 files, the most that a repository may have, is smaller. */
+    private static final int MAX_LISTING_BYTES = 32 << 20;
+
+    private final HubHttp http;
+    private final HubSettings settings;
+    private final HubProgress progress;
+    private final Map<String, Optional<RemoteFile>> files = new HashMap<>();
+    private HubName name;
+
+    private interface Request<T> {
+        T send() throws HubException, Transient;
+    }
+
+    /**
+     * Asks the hub for the commit of a name and for its files.
+     *
+     * @param patient whether this first request is repeated after a transient failure
+     */
+    RemoteCommit(HubSettings settings, HubName asked, boolean patient, HubProgress progress) throws HubException {
+        this.http = new HubHttp(settings, Origin.ofHub(settings));
+        this.settings = settings;
+        this.progress = progress;
+        this.name = asked;
+        String path = "/api/models/" + asked.repository() + "/revision/"
+                + asked.revisionOrMain().replace("/", "%2F") + "?blobs=true";
+        JsonNode info;
+        try {
+            info = patient ? retried(() -> json(path)) : json(path);
+        } catch (Transient e) {
+            throw e.failure;
+        }
+        name = asked.at(info.path("sha").asText());
+        if (!name.pinned() || !info.path("siblings").isArray()) {
+            throw notAHub();
+        }
+        if (asked.pinned() && !asked.equals(name)) {
+            throw new HubException(
+                    Kind.FAILED,
+                    http.hub() + " offers commit " + name.revision() + " in place of the one that was asked for",
+                    "set HF_ENDPOINT to a hub that has that commit");
+        }
+        info.path("siblings").forEach(entry -> list(entry, "rfilename", "blobId", "sha256"));
+    }
+
+    private void list(JsonNode entry, String nameField, String gitField, String lfsField) {
+        String file = entry.path(nameField).asText();
+        JsonNode checksum = entry.hasNonNull("lfs") ? entry.path("lfs").path(lfsField) : entry.path(gitField);
+        files.put(file, RemoteFile.of(file, entry.path("size").asText(), checksum.asText()));
+    }
+
+    /** Pinned. */
+    HubName name() {
+        return name;
+    }
+
+    /** The names of all files. They come from the server, so they are not safe as paths. */
+    Set<String> fileNames() {
+        return Set.copyOf(files.keySet());
+    }
+
+    /** Size and checksum of a file, where they are known without a further request. */
+    Optional<RemoteFile> known(String file) {
+        return files.getOrDefault(file, Optional.empty());
+    }
+
+    /** Size and checksum of a file. Mirrors state them in the listing, in the file's headers or in the tree. */
+    RemoteFile describe(String file) throws HubException {
+        if (known(file).isEmpty()) {
+            files.put(file, retried(() -> head(file)));
+        }
+        if (known(file).isEmpty()) {
+            retried(() -> json("/api/models/" + name.repository() + "/tree/" + name.revision()))
+                    .forEach(entry -> list(entry, "path", "oid", "oid"));
+        }
+        return known(file)
+                .orElseThrow(() -> new HubException(
+                        Kind.FAILED,
+                        http.hub() + " states no size and checksum of " + file + ", so it cannot be verified",
+                        "set HF_ENDPOINT to another hub"));
+    }
+
+    /** A hub lists the files of a gated model to everyone, and refuses only requests for the files themselves. */
+    void requireAccess() throws HubException {
+        String file = files.keySet().stream()
+                .filter(listed -> listed.matches("[\\w.-]+\\.(safetensors|json)"))
+                .min(Comparator.comparing((String listed) -> listed.endsWith(".json"))
+                        .thenComparing(listed -> listed))
+                .orElse(RepositoryFiles.CONFIG);
+        try (Response response = http.send("HEAD", path(file), 0)) {
+            if (response.status() >= 400) {
+                throw refusal(response, file);
+            }
+        } catch (Transient e) {
+            throw e.failure;
+        }
+    }
+
+    private Optional<RemoteFile> head(String file) throws HubException, Transient {
+        try (Response response = http.send("HEAD", path(file), 0)) {
+            if (response.status() == 401 || response.status() == 403) {
+                throw refusal(response, file);
+            }
+            if (response.status() >= 400) {
+                return Optional.empty();
+            }
+            String size = response.header("X-Linked-Size");
+            String checksum = response.header("X-Linked-Etag");
+            return RemoteFile.of(
+                    file,
+                    size.isEmpty() ? response.header("Content-Length") : size,
+                    checksum.isEmpty() ? response.header("ETag") : checksum);
+        }
+    }
+
+    /** The bytes of a file: from {@code from} on with status 206, all with status 200, none with status 416. */
+    Response content(String file, long from) throws HubException, Transient {
+        Response response = http.send("GET", path(file), from);
+        if (response.status() == 200 || (from > 0 && (response.status() == 206 || response.status() == 416))) {
+            return response;
+        }
+        try (response) {
+            throw refusal(response, file);
+        }
+    }
+
+    private String path(String file) {
+        return "/" + name.repository() + "/resolve/" + name.revision() + "/" + file;
+    }
+
+    private JsonNode json(String path) throws HubException, Transient {
+        try (Response response = http.send("GET", path, 0)) {
+            if (response.status() != 200) {
+                throw refusal(response, "");
+            }
+            try (InputStream body = response.body()) {
+                byte[] bytes = body.readNBytes(MAX_LISTING_BYTES);
+                if (bytes.length
+                        < Math.min(MAX_LISTING_BYTES, response.connection().getContentLengthLong())) {
+                    throw new IOException("the answer ended early");
+                }
+                return JSON.readTree(bytes);
+            } catch (JsonProcessingException e) {
+                throw notAHub();
+            } catch (IOException e) {
+                throw http.broken("the list of files", e);
+            }
+        }
+    }
+
+    HubHttp http() {
+        return http;
+    }
+
+    private <T> T retried(Request<T> request) throws HubException {
+        Retries retries = new Retries(settings, progress);
+        while (true) {
+            try {
+                return request.send();
+            } catch (Transient e) {
+                retries.after(e);
+            }
+        }
+    }
+
+    private HubException notAHub() {
+        return new HubException(
+                Kind.NOT_FOUND,
+                http.hub() + " does not answer like a Hugging Face hub",
+                "check HF_ENDPOINT and the proxy settings");
+    }
+
+    /** @param file empty where the repository as a whole was asked for */
+    private HubException refusal(Response response, String file) {
+        String code = response.header("X-Error-Code");
+        int status = response.status();
+        boolean denied = status == 401 || status == 403;
+        String token =
+                http.hasToken() ? "check that your token (HF_TOKEN) is valid and may read it" : settings.tokenAdvice();
+        if (code.equals("GatedRepo")) {
+            return new HubException(
+                    Kind.DENIED,
+                    "the model is gated",
+                    "request access on its page at " + http.hub() + "/" + name.repository() + ", then " + token);
+        }
+        if (code.equals("RevisionNotFound")) {
+            return new HubException(
+                    Kind.NOT_FOUND,
+                    "the repository on " + http.hub() + " has no revision " + name.revisionOrMain(),
+                    "name one of its branches, tags or commits after the @");
+        }
+        if (file.isEmpty() && (denied || status == 404)) {
+            return new HubException(
+                    Kind.NOT_FOUND,
+                    http.hub() + " has no public model of that name"
+                            + (name.revision().isEmpty() ? "" : " and revision"),
+                    "check the spelling, and for a private model " + token);
+        }
+        String reason = http.hub() + " refuses " + (file.isEmpty() ? "the request" : file) + " (HTTP " + status + ")";
+        return denied
+                ? new HubException(Kind.DENIED, reason, "if the model is gated or private, " + token)
+                : new HubException(Kind.FAILED, reason, "try again later, or set HF_ENDPOINT to another hub");
+    }
+}

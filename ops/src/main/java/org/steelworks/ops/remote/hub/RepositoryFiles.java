@@ -1,0 +1,151 @@
+package org.steelworks.ops.remote.hub;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import org.steelworks.checkpoint.huggingface.ModelLicence;
+import org.steelworks.checkpoint.huggingface.PeftConfig;
+import org.steelworks.core.hub.HubException;
+import org.steelworks.core.hub.HubException.Kind;
+import org.steelworks.core.hub.HubPart;
+
+/** Which files of a repository are ever fetched. None of them is code or a pickle. */
+public final class RepositoryFiles {
+    public static final String CONFIG = "config.json";
+    public static final String INDEX = "model.safetensors.index.json";
+    static final String SINGLE = "model.safetensors";
+
+    private static final List<String> VOCABULARIES = List.of("tokenizer.json", "vocab.json");
+    private static final List<String> TEMPLATE =
+            List.of("tokenizer_config.json", "chat_template.jinja", "chat_template.json");
+    private static final List<String> TOKENIZER = List.of(
+            "special_tokens_map.json",
+            "added_tokens.json",
+            "tokenizer.model",
+            "merges.txt",
+            "vocab.json",
+            "tokenizer.json");
+
+    /** A control node parses the index during a download. A tensor takes about 100 bytes of it. */
+    private static final int MAX_INDEX_BYTES = 2 << 20;
+
+    private RepositoryFiles() {}
+
+    /**
+     * The files of a part other than weights. A repository need not have all of them.
+     *
+     * @param whole false for only the few kilobytes that reading a recipe takes
+     */
+    static List<String> small(HubPart part, boolean whole) {
+        List<String> files = new ArrayList<>();
+        if (part != HubPart.TOKENIZER) {
+            files.add(CONFIG);
+        }
+        if (part != HubPart.CONFIG) {
+            files.addAll(TEMPLATE);
+            files.addAll(whole ? TOKENIZER : List.of());
+        }
+        if (part == HubPart.MODEL) {
+            files.add("generation_config.json");
+            files.addAll(whole ? List.of(INDEX, ModelLicence.CARD, ModelLicence.FILE) : List.of());
+        }
+        return files;
+    }
+
+    /** The weight files of a snapshot: those that its index names, or else the single file. */
+    public static List<String> weights(Path snapshot) throws HubException {
+        if (!Files.isRegularFile(snapshot.resolve(INDEX))) {
+            return List.of(SINGLE);
+        }
+        if (snapshot.resolve(INDEX).toFile().length() > MAX_INDEX_BYTES) {
+            throw badIndex("is larger than " + (MAX_INDEX_BYTES >> 20) + " MiB");
+        }
+        Set<String> names = new TreeSet<>();
+        try {
+            JsonNode index = new ObjectMapper().readTree(snapshot.resolve(INDEX).toFile());
+            index.path("weight_map").forEach(file -> names.add(file.asText()));
+        } catch (IOException e) {
+            throw badIndex("cannot be read as JSON");
+        }
+        if (names.isEmpty() || !names.stream().allMatch(name -> name.matches("\\w[\\w.-]{0,200}\\.safetensors"))) {
+            throw badIndex("must name only safetensors files of the repository's top folder");
+        }
+        return List.copyOf(names);
+    }
+
+    static HubException badIndex(String what) {
+        return new HubException(Kind.FAILED, "its " + INDEX + " " + what, "choose another revision or repository");
+    }
+
+    /** Whether a snapshot has the files without which a part cannot be used. */
+    public static boolean usable(Path snapshot, HubPart part) {
+        try {
+            return switch (part) {
+                case CONFIG -> Files.isRegularFile(snapshot.resolve(CONFIG));
+                case TOKENIZER -> VOCABULARIES.stream().map(snapshot::resolve).anyMatch(Files::isRegularFile);
+                case MODEL ->
+                    usable(snapshot, HubPart.CONFIG)
+                            && weights(snapshot).stream().map(snapshot::resolve).allMatch(Files::isRegularFile);
+            };
+        } catch (HubException badIndex) {
+            return false;
+        }
+    }
+
+    /** Whether a repository's files are those of a PEFT adapter alone. */
+    static boolean isAdapter(Set<String> files) {
+        return files.contains(PeftConfig.FILE)
+                && files.contains(PeftConfig.WEIGHTS)
+                && !files.contains(INDEX)
+                && !files.contains(SINGLE);
+    }
+
+    /** Whether a snapshot has a whole adapter, whose weights are downloaded last. */
+    static boolean hasAdapter(Path snapshot) {
+        return PeftConfig.isIn(snapshot) && Files.isRegularFile(snapshot.resolve(PeftConfig.WEIGHTS));
+    }
+
+    /** Refuses a repository whose files do not include a part. */
+    static void require(Set<String> files, HubPart part) throws HubException {
+        if (part == HubPart.MODEL && !files.contains(INDEX) && !files.contains(SINGLE)) {
+            throw withoutWeights(files);
+        }
+        if (part == HubPart.TOKENIZER ? VOCABULARIES.stream().noneMatch(files::contains) : !files.contains(CONFIG)) {
+            throw new HubException(
+                    Kind.FAILED,
+                    "the repository has no " + (part == HubPart.TOKENIZER ? "tokenizer.json" : CONFIG),
+                    "name a repository that transformers saved");
+        }
+    }
+
+    private static HubException withoutWeights(Set<String> files) {
+        if (files.contains(PeftConfig.FILE)) {
+            return new HubException(
+                    Kind.FAILED,
+                    "the repository holds an adapter, not a whole model",
+                    "merge it into its base model with steel export, and name that folder");
+        }
+        if (files.stream().anyMatch(file -> file.endsWith(".gguf"))) {
+            return new HubException(
+                    Kind.FAILED,
+                    "the repository has GGUF files but no safetensors weights",
+                    "name the repository that it was converted from");
+        }
+        if (files.stream().anyMatch(file -> file.matches(".*model[^/]*\\.(bin|pth?)"))) {
+            return new HubException(
+                    Kind.FAILED,
+                    "the repository has its weights only as PyTorch .bin files, which can run code when they are loaded",
+                    "name a revision with safetensors, or convert them with save_pretrained of transformers");
+        }
+        return new HubException(
+                Kind.FAILED,
+                "the repository has neither " + SINGLE + " nor " + INDEX,
+                "name a repository with safetensors weights");
+    }
+}

@@ -1,0 +1,76 @@
+package org.steelworks.ops.remote.hub;
+
+import java.time.Duration;
+import java.util.concurrent.locks.LockSupport;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.steelworks.core.hub.HubException;
+
+/** Counts the failed attempts of one request and pauses between them. Not thread-safe. */
+final class Retries {
+    /** Attempts in a row that may fail without progress. */
+    private static final int MAX_ATTEMPTS = 5;
+    /** The hub's window of five minutes, rounded up. A longer pause is reported to the user, who may prefer a mirror. */
+    private static final Duration MAX_PAUSE = Duration.ofSeconds(301);
+
+    private static final Pattern RESET = Pattern.compile(";\\s*t\\s*=\\s*([0-9]{1,9})\\b");
+    private static final Pattern REQUESTS_LEFT = Pattern.compile(";\\s*r\\s*=\\s*[1-9]");
+
+    private final Duration firstPause;
+    private final HubProgress progress;
+    private int failures;
+
+    Retries(HubSettings settings, HubProgress progress) {
+        this.firstPause = settings.firstPause();
+        this.progress = progress;
+    }
+
+    /**
+     * The pause that a response's headers ask for, or zero.
+     *
+     * @param rateLimit a list of limits such as {@code "api";r=0;t=55}, with the requests and whole seconds that are left
+     */
+    static Duration requested(String retryAfter, String rateLimit) {
+        long seconds = retryAfter.strip().matches("[0-9]{1,9}") ? Long.parseLong(retryAfter.strip()) : 0;
+        for (String limit : rateLimit.split(",")) {
+            Matcher reset = RESET.matcher(limit);
+            if (reset.find() && !REQUESTS_LEFT.matcher(limit).find()) {
+                seconds = Math.max(seconds, Long.parseLong(reset.group(1)) + 1);
+            }
+        }
+        return Duration.ofSeconds(seconds);
+    }
+
+    /** The last attempt got further than all before it, so the count begins again. */
+    void progressed() {
+        failures = 0;
+    }
+
+    /** Waits until the next attempt is due, or throws the failure where there is to be none. */
+    void after(HubHttp.Transient failed) throws HubException {
+        if (++failures >= MAX_ATTEMPTS || failed.retryAfter.compareTo(MAX_PAUSE) > 0) {
+            throw failed.failure;
+        }
+        if (failed.retryAfter.isZero()) {
+            pause(firstPause.multipliedBy(1L << (failures - 1)));
+        } else {
+            progress.note(failed.failure.reason() + "; trying again in " + failed.retryAfter.toSeconds() + " s");
+            pause(failed.retryAfter);
+        }
+    }
+
+    /** Waits that long, unless the thread is interrupted. */
+    static void pause(Duration time) throws HubException {
+        long end = System.nanoTime() + time.toNanos();
+        for (long left = time.toNanos(); left > 0; left = end - System.nanoTime()) {
+            checkInterrupt();
+            LockSupport.parkNanos(left);
+        }
+    }
+
+    static void checkInterrupt() throws HubException {
+        if (Thread.currentThread().isInterrupted()) {
+            throw new HubException(HubException.Kind.FAILED, "the download was stopped", "start it again to resume it");
+        }
+    }
+}

@@ -1,0 +1,77 @@
+package org.steelworks.ops.remote.hub;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.KeyStore;
+import java.security.cert.Certificate;
+import java.security.cert.CertificateException;
+import java.security.cert.CertificateFactory;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+import javax.net.ssl.HttpsURLConnection;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLSocketFactory;
+import javax.net.ssl.TrustManager;
+import javax.net.ssl.TrustManagerFactory;
+import org.steelworks.core.hub.HubException;
+import org.steelworks.core.io.Disk;
+
+/** The certificate authorities that downloads trust: those of a PEM bundle that the environment names, or else Java's. */
+public final class TrustedCertificates {
+    private TrustedCertificates() {}
+
+    static SSLSocketFactory sockets(HubSettings settings) throws HubException {
+        Optional<String> variable = Stream.of("REQUESTS_CA_BUNDLE", "CURL_CA_BUNDLE", "SSL_CERT_FILE")
+                .filter(name -> settings.first(name).isPresent())
+                .findFirst();
+        if (variable.isEmpty()) {
+            return HttpsURLConnection.getDefaultSSLSocketFactory();
+        }
+        Path bundle = Path.of(settings.first(variable.get()).orElseThrow());
+        try {
+
+            SSLContext context = SSLContext.getInstance("TLS");
+            context.init(null, in(bundle), null);
+            return context.getSocketFactory();
+        } catch (IOException | GeneralSecurityException e) {
+            throw new HubException(
+                    HubException.Kind.FAILED,
+                    variable.get() + " names " + bundle + ", which is not a readable file of PEM certificates",
+                    "correct the variable or unset it");
+        }
+    }
+
+    /** Trusts only the authorities of a bundle. */
+    public static TrustManager[] in(Path bundle) throws IOException, GeneralSecurityException {
+        TrustManagerFactory trust = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
+        trust.init(store(bundle));
+        return trust.getTrustManagers();
+    }
+
+    /** @param bundle a file, or a folder in the form that {@code c_rehash} leaves */
+    private static KeyStore store(Path bundle) throws IOException, GeneralSecurityException {
+        List<Path> files = Files.isDirectory(bundle)
+                ? Disk.list(
+                        bundle,
+                        file -> file.getFileName().toString().matches("[0-9a-f]{8}\\.[0-9]+")
+                                && Files.isRegularFile(file))
+                : List.of(bundle);
+        KeyStore store = KeyStore.getInstance(KeyStore.getDefaultType());
+        store.load(null, null);
+        for (Path file : files) {
+            try (InputStream in = Files.newInputStream(file)) {
+                for (Certificate one : CertificateFactory.getInstance("X.509").generateCertificates(in)) {
+                    store.setCertificateEntry("authority-" + store.size(), one);
+                }
+            }
+        }
+        if (store.size() == 0) {
+            throw new CertificateException("no certificate");
+        }
+        return store;
+    }
+}

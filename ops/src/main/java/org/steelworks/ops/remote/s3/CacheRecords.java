@@ -1,0 +1,92 @@
+package org.steelworks.ops.remote.s3;
+
+import java.io.File;
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.locks.LockSupport;
+import java.util.stream.Stream;
+import org.steelworks.core.digest.Sha256;
+import org.steelworks.core.io.Disk;
+import org.steelworks.core.s3.S3Cache;
+import org.steelworks.core.s3.S3Url;
+import org.steelworks.ops.remote.hub.BlobLock;
+
+/** What is known about the files in the cache. Its records lie apart from them, because jobs read whole folders. Thread-safe. */
+record CacheRecords(S3Cache cache) {
+    private static final long LOCK_POLL_NS = 200_000_000;
+
+    private Path file(String kind, String name) {
+        return cache.root().resolve(kind).resolve(Sha256.of(name));
+    }
+
+    /** Holds the ETag, and is the lock of the download. */
+    private Path version(S3Url url) {
+        return file("versions", url.toString());
+    }
+
+    private Path listing(S3Input input) {
+        return file("listings", input.part() + " " + input.url());
+    }
+
+    /** Whether the cache has this version, and nobody has written to the file since. */
+    boolean isCurrent(S3Object object) throws IOException {
+        Path version = version(object.url());
+        return stamp(object.url()).equals(stamp(object))
+                && Files.exists(version)
+                && Files.readString(version).equals(object.etag());
+    }
+
+    private static String stamp(S3Object object) {
+        return object.bytes() + " " + object.modified().toEpochMilli() + " "
+                + object.url().key();
+    }
+
+    private String stamp(S3Url url) {
+        File file = cache.path(url).toFile();
+        return file.isFile() ? file.length() + " " + file.lastModified() + " " + url.key() : "";
+    }
+
+    /** Waits until no other thread or process downloads the object, and runs {@code waiting} meanwhile. */
+    BlobLock lock(S3Url url, Runnable waiting) throws IOException {
+        while (!Thread.currentThread().isInterrupted()) {
+            Optional<BlobLock> lock = BlobLock.tryTake(version(url));
+            if (lock.isPresent()) {
+                return lock.get();
+            }
+            waiting.run();
+            LockSupport.parkNanos(LOCK_POLL_NS);
+        }
+        throw new InterruptedIOException(url + ": the download was stopped");
+    }
+
+    /** Removes any other version before this one is downloaded. The caller holds the lock. */
+    void expect(S3Object object) throws IOException {
+        Disk.delete(cache.path(object.url()));
+        Files.writeString(version(object.url()), object.etag());
+    }
+
+    /** Records that these are all objects of an input, before they are downloaded. */
+    void listed(S3Input input, List<S3Object> objects) throws IOException {
+        Path file = listing(input);
+        Path next = Files.createDirectories(file.getParent()).resolve(UUID.randomUUID() + ".tmp");
+        Disk.sync(Files.write(next, objects.stream().map(CacheRecords::stamp).toList()));
+        Files.move(next, file, StandardCopyOption.ATOMIC_MOVE);
+    }
+
+    /** Whether all objects of the input's last listing are here. */
+    boolean isComplete(S3Input input) throws IOException {
+        try (Stream<String> lines = Files.lines(listing(input))) {
+            return lines.allMatch(
+                    line -> line.equals(stamp(new S3Url(input.url().bucket(), line.split(" ", 3)[2]))));
+        } catch (NoSuchFileException neverListed) {
+            return false;
+        }
+    }
+}

@@ -1,0 +1,51 @@
+package org.steelworks.ops.remote.s3;
+
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import org.steelworks.core.s3.S3Url;
+
+/** Whether a listing can become a local folder. */
+final class CopyRule {
+    /** The object that marks a folder whose upload is unfinished. */
+    static final String UNFINISHED = ".steel-upload";
+
+    private CopyRule() {}
+
+    /** The objects that become files. Some tools mark a folder with an empty object of its name. */
+    static List<S3Object> files(S3Url folder, List<S3Object> objects) throws S3Failure {
+        if (objects.isEmpty()) {
+            throw new S3Failure(
+                    S3Failure.Kind.NOT_FOUND,
+                    folder,
+                    "there is no such object or folder, or it is empty",
+                    "Check the URL");
+        }
+        Set<S3Url> folders = new HashSet<>();
+        for (S3Object object : objects) {
+            S3Url above = object.url().parent();
+            if (object.url().name().equals(UNFINISHED)) {
+                throw new S3Failure(
+                        S3Failure.Kind.REFUSED,
+                        above,
+                        "its upload has not finished",
+                        "Wait for the steel pack or steel export that writes it, or repeat that command");
+            }
+            while (folders.add(above)) {
+                above = above.parent();
+            }
+        }
+        for (S3Object object : objects) {
+            if (object.bytes() > 0 && folders.contains(object.url())) {
+                throw new S3Failure(
+                        S3Failure.Kind.REFUSED,
+                        object.url(),
+                        "it is both an object and a folder, which a disk cannot hold",
+                        "Rename one of them");
+            }
+        }
+        return objects.stream()
+                .filter(object -> !folders.contains(object.url()))
+                .toList();
+    }
+}

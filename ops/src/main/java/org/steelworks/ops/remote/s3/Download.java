@@ -1,0 +1,88 @@
+package org.steelworks.ops.remote.s3;
+
+import java.io.EOFException;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.BitSet;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongConsumer;
+import org.steelworks.core.s3.S3Url;
+import software.amazon.awssdk.core.ResponseInputStream;
+import software.amazon.awssdk.services.s3.S3Client;
+import software.amazon.awssdk.services.s3.model.GetObjectResponse;
+
+/** The download of one version of an object, in parallel ranges. A broken range continues where it ended. */
+record Download(Requests requests, S3Object object, Path target, long partBytes, LongConsumer progress) {
+    private static final int BUFFER_BYTES = 256 << 10;
+
+    void run() throws IOException {
+        Files.createDirectories(target.toAbsolutePath().getParent());
+        PartialFile partial = new PartialFile(object, target, partBytes);
+        BitSet done = partial.resume();
+        try (FileChannel file = FileChannel.open(partial.data(), StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
+            Parallel.run(partial.parts(), Requests.AT_ONCE, part -> {
+                AtomicLong position = new AtomicLong(part * partBytes);
+                long end = Math.min(object.bytes(), position.get() + partBytes);
+                if (done.get(part)) {
+                    progress.accept(end - position.get());
+                } else {
+                    requests.send(object.url(), position::get, client -> range(client, file, position, end));
+                    file.force(false);
+                    partial.finished(part);
+                }
+            });
+        }
+        partial.publish();
+    }
+
+    private Void range(S3Client client, FileChannel file, AtomicLong position, long end) throws IOException {
+        S3Url url = object.url();
+        ResponseInputStream<GetObjectResponse> body = client.getObject(get -> get.bucket(url.bucket())
+                .key(url.key())
+                .ifMatch(object.etag())
+                .range("bytes=" + position.get() + "-" + (end - 1)));
+        try {
+            // not every server honours the condition or the range
+            if (!object.etag().equals(S3Storage.quoted(body.response().eTag()))) {
+                throw S3Failure.changed(url);
+            }
+            if (body.response().contentRange() == null && end - position.get() != object.bytes()) {
+                throw new S3Failure(
+                        S3Failure.Kind.REFUSED,
+                        url,
+                        "the server does not support range requests",
+                        "Check AWS_ENDPOINT_URL and any proxy");
+            }
+            byte[] buffer = new byte[(int) Math.min(BUFFER_BYTES, end - position.get())];
+            while (position.get() < end) {
+                int count = body.readNBytes(buffer, 0, (int) Math.min(buffer.length, end - position.get()));
+                if (count == 0) {
+                    throw new EOFException("the response ended early");
+                }
+                write(file, ByteBuffer.wrap(buffer, 0, count), position);
+                progress.accept(count);
+            }
+            body.close();
+            return null;
+        } finally {
+            if (position.get() < end) {
+                // closing would read the rest
+                body.abort();
+            }
+        }
+    }
+
+    private void write(FileChannel file, ByteBuffer bytes, AtomicLong position) {
+        try {
+            while (bytes.hasRemaining()) {
+                position.addAndGet(file.write(bytes, position.get()));
+            }
+        } catch (IOException e) {
+            throw new Requests.DiskFailure(target, e);
+        }
+    }
+}

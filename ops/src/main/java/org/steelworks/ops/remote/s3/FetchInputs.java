@@ -1,0 +1,76 @@
+package org.steelworks.ops.remote.s3;
+
+import java.io.IOException;
+import java.util.List;
+import org.steelworks.core.reason.Reason;
+import org.steelworks.core.s3.S3Url;
+import org.steelworks.data.shard.HashProgress;
+import org.steelworks.data.shard.ShardCopies;
+import org.steelworks.data.shard.format.InvalidShard;
+import org.steelworks.ops.platform.child.ChildTask;
+import org.steelworks.ops.platform.child.ChildTasks;
+import org.steelworks.ops.platform.child.TaskListener;
+import org.steelworks.ops.platform.child.TaskProgress;
+import org.steelworks.ops.platform.machine.ByteSize;
+
+/** Brings a node's copies of a job's inputs up to date. It resumes after it was killed. */
+public record FetchInputs(List<S3Input> inputs) implements ChildTask<Boolean> {
+
+    /** Fetches shards for a feed, with the given tasks. */
+    public static ShardCopies.Remote shards(ChildTasks tasks) {
+        return new ShardCopies.Remote() {
+            @Override
+            public boolean areComplete(List<S3Url> urls) throws IOException {
+                return S3Copies.areComplete(whole(urls));
+            }
+
+            @Override
+            public void fetch(List<S3Url> urls, HashProgress opening) throws IOException {
+                try {
+                    tasks.run(new FetchInputs(whole(urls)), listener(opening));
+                } catch (IOException e) {
+                    throw new InvalidShard(e.getMessage(), e);
+                } finally {
+                    opening.downloading(Reason.NONE);
+                }
+            }
+        };
+    }
+
+    private static TaskListener listener(HashProgress opening) {
+        return new TaskListener() {
+            @Override
+            public void progress(Reason progress) {
+                opening.downloading(progress);
+            }
+
+            @Override
+            public boolean cancelled() {
+                return opening.isCancelled();
+            }
+        };
+    }
+
+    private static List<S3Input> whole(List<S3Url> urls) {
+        return urls.stream().map(url -> new S3Input(url, S3Input.Part.ALL)).toList();
+    }
+
+    @Override
+    public ChildTask.Kind kind() {
+        return ChildTask.Kind.JOB;
+    }
+
+    @Override
+    public String activity() {
+        return "downloading " + inputs.stream().map(S3Input::url).toList();
+    }
+
+    @Override
+    public Boolean run(TaskProgress progress) throws IOException {
+        try (S3Copies copies = new S3Copies((url, done, total) -> progress.report(
+                Reason.plain("downloading " + url + ": " + ByteSize.text(done) + " of " + ByteSize.text(total))))) {
+            copies.fetch(inputs);
+            return true;
+        }
+    }
+}

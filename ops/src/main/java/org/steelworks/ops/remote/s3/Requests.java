@@ -1,0 +1,220 @@
+package org.steelworks.ops.remote.s3;
+
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.io.UncheckedIOException;
+import java.net.URI;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.LongSupplier;
+import javax.net.ssl.TrustManager;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.steelworks.core.io.Futures;
+import org.steelworks.core.s3.S3Url;
+import org.steelworks.ops.remote.hub.TrustedCertificates;
+import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
+import software.amazon.awssdk.auth.credentials.AwsCredentialsProvider;
+import software.amazon.awssdk.auth.credentials.AwsSessionCredentials;
+import software.amazon.awssdk.auth.credentials.DefaultCredentialsProvider;
+import software.amazon.awssdk.auth.credentials.StaticCredentialsProvider;
+import software.amazon.awssdk.awscore.retry.AwsRetryStrategy;
+import software.amazon.awssdk.core.checksums.RequestChecksumCalculation;
+import software.amazon.awssdk.core.checksums.ResponseChecksumValidation;
+import software.amazon.awssdk.core.exception.SdkException;
+import software.amazon.awssdk.http.apache5.Apache5HttpClient;
+import software.amazon.awssdk.http.apache5.ProxyConfiguration;
+import software.amazon.awssdk.regions.Region;
+import software.amazon.awssdk.regions.providers.AwsProfileRegionProvider;
+import software.amazon.awssdk.services.s3.S3Client;
+import software.amazon.awssdk.services.s3.S3ClientBuilder;
+
+/** Sends requests through the SDK. The retries are made here, because the SDK cannot continue a broken response. Thread-safe. */
+final class Requests implements AutoCloseable {
+    /** Requests in flight. One connection to S3 carries about 90 MB/s, so these fill a link of 10 Gbit/s. */
+    static final int AT_ONCE = 16;
+
+    private static final Duration MAX_PAUSE = Duration.ofSeconds(20);
+    private static final Duration CONNECT_WITHIN = Duration.ofSeconds(10);
+    private static final Logger LOG = LoggerFactory.getLogger(Requests.class);
+
+    /** One attempt. An {@link IOException} counts as a failure of the network, and a {@link DiskFailure} ends the attempts. */
+    interface Request<T> {
+        T send(S3Client client) throws IOException;
+    }
+
+    /** Carries a failure of a local file through the SDK. */
+    static final class DiskFailure extends UncheckedIOException {
+        DiskFailure(Path file, IOException cause) {
+            super(new IOException(
+                    file + ": " + Futures.message(cause) + ". Check the disk and its free space, and try again",
+                    cause));
+        }
+    }
+
+    private final S3Settings settings;
+    private final String server;
+    private final AwsCredentialsProvider credentials;
+    private final WatchedHttp http;
+    private final S3Client client;
+    private final Semaphore slots = new Semaphore(AT_ONCE, true);
+
+    Requests(S3Settings settings) {
+        this.settings = settings;
+        Optional<URI> endpoint = settings.endpoint();
+        server = endpoint.map(URI::toString).orElse("S3");
+        credentials = credentials(settings);
+        http = new WatchedHttp(connections(settings).build(), settings.silence());
+        // many compatible servers refuse the SDK's newer checksums, so uploads carry Content-MD5
+        S3ClientBuilder builder = S3Client.builder()
+                .httpClient(http)
+                .credentialsProvider(credentials)
+                .region(settings.first("AWS_REGION", "AWS_DEFAULT_REGION")
+                        .map(Region::of)
+                        .orElseGet(Requests::profileRegion))
+                .crossRegionAccessEnabled(endpoint.isEmpty())
+                .requestChecksumCalculation(RequestChecksumCalculation.WHEN_REQUIRED)
+                .responseChecksumValidation(ResponseChecksumValidation.WHEN_REQUIRED)
+                .serviceConfiguration(s3 -> s3.chunkedEncodingEnabled(false))
+                .overrideConfiguration(all -> all.retryStrategy(AwsRetryStrategy.doNotRetry()));
+        boolean virtualHosts = settings.first("STEEL_S3_ADDRESSING").equals(Optional.of("virtual"));
+        endpoint.ifPresent(uri -> builder.endpointOverride(uri).forcePathStyle(!virtualHosts));
+        client = builder.build();
+    }
+
+    private static Apache5HttpClient.Builder connections(S3Settings settings) {
+        Apache5HttpClient.Builder builder = Apache5HttpClient.builder()
+                .maxConnections(AT_ONCE)
+                .connectionTimeout(CONNECT_WITHIN)
+                .socketTimeout(settings.silence());
+        boolean loopback = settings.endpoint()
+                .filter(uri -> String.valueOf(uri.getHost()).matches("localhost|127[0-9.]+"))
+                .isPresent();
+        builder.proxyConfiguration(ProxyConfiguration.builder()
+                .useEnvironmentVariableValues(!loopback)
+                .useSystemPropertyValues(!loopback)
+                .build());
+        settings.first("AWS_CA_BUNDLE").ifPresent(bundle -> builder.tlsTrustManagersProvider(() -> trusted(bundle)));
+        return builder;
+    }
+
+    private static TrustManager[] trusted(String bundle) {
+        try {
+            return TrustedCertificates.in(Path.of(bundle));
+        } catch (IOException | GeneralSecurityException e) {
+            throw new IllegalArgumentException(
+                    "AWS_CA_BUNDLE names " + bundle
+                            + ", which is not a readable file of PEM certificates: correct the variable or unset it",
+                    e);
+        }
+    }
+
+    private static AwsCredentialsProvider credentials(S3Settings settings) {
+        Optional<String> id = settings.first("AWS_ACCESS_KEY_ID");
+        if (id.isEmpty()) {
+            return DefaultCredentialsProvider.builder().build();
+        }
+        String secret = settings.first("AWS_SECRET_ACCESS_KEY")
+                .orElseThrow(() -> new IllegalArgumentException(
+                        "AWS_ACCESS_KEY_ID is set without AWS_SECRET_ACCESS_KEY: set both"));
+        Optional<String> token = settings.first("AWS_SESSION_TOKEN");
+        return StaticCredentialsProvider.create(
+                token.isPresent()
+                        ? AwsSessionCredentials.create(id.get(), secret, token.get())
+                        : AwsBasicCredentials.create(id.get(), secret));
+    }
+
+    private static Region profileRegion() {
+        try {
+            return new AwsProfileRegionProvider().getRegion();
+        } catch (SdkException noRegion) {
+            // AWS redirects to the bucket's region, and most other servers accept this one
+            return Region.US_EAST_1;
+        }
+    }
+
+    <T> T send(S3Url url, Request<T> request) throws IOException {
+        return send(url, () -> 0, request);
+    }
+
+    /** @param progress grows while the request advances; an attempt that advanced is not counted */
+    <T> T send(S3Url url, LongSupplier progress, Request<T> request) throws IOException {
+        int failures = 0;
+        while (true) {
+            long before = progress.getAsLong();
+            try {
+                return once(url, request);
+            } catch (S3Failure e) {
+                failures = progress.getAsLong() > before ? 0 : failures + 1;
+                if (e.kind() != S3Failure.Kind.UNREACHABLE || failures >= settings.attempts()) {
+                    throw e;
+                }
+                LOG.debug("Retrying after: {}", e.getMessage());
+                long longest =
+                        Math.min(MAX_PAUSE.toNanos(), (settings.firstPause().toNanos() << Math.min(failures, 16)) / 2);
+                pause(ThreadLocalRandom.current().nextLong(longest / 2, longest + 1));
+            }
+        }
+    }
+
+    /** Sends a request without retries. */
+    <T> T once(S3Url url, Request<T> request) throws IOException {
+        try {
+            slots.acquire();
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw stopped(url);
+        }
+        try {
+            requireCredentials(url);
+            return request.send(client);
+        } catch (IOException | SdkException | UncheckedIOException e) {
+            if (Thread.currentThread().isInterrupted()) {
+                throw stopped(url);
+            }
+            for (Throwable cause = e; cause != null; cause = cause.getCause()) {
+                if (cause instanceof DiskFailure disk) {
+                    throw disk.getCause();
+                }
+            }
+            throw e instanceof S3Failure known ? known : SdkFailures.of(url, server, e);
+        } finally {
+            http.finished();
+            slots.release();
+        }
+    }
+
+    private void requireCredentials(S3Url url) throws S3Failure {
+        try {
+            credentials.resolveCredentials();
+        } catch (SdkException e) {
+            throw new S3Failure(
+                    S3Failure.Kind.DENIED,
+                    url,
+                    "this machine has no usable credentials for S3",
+                    SdkFailures.CREDENTIALS);
+        }
+    }
+
+    private static void pause(long nanos) {
+        long end = System.nanoTime() + nanos;
+        for (long left = nanos; left > 0 && !Thread.currentThread().isInterrupted(); left = end - System.nanoTime()) {
+            LockSupport.parkNanos(left);
+        }
+    }
+
+    private static InterruptedIOException stopped(S3Url url) {
+        return new InterruptedIOException(url + ": the transfer was stopped");
+    }
+
+    @Override
+    public void close() {
+        client.close();
+        http.close();
+    }
+}

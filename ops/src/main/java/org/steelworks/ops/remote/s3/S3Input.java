@@ -1,0 +1,82 @@
+package org.steelworks.ops.remote.s3;
+
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.steelworks.checkpoint.huggingface.ModelLicence;
+import org.steelworks.core.s3.S3Cache;
+import org.steelworks.core.s3.S3Url;
+import org.steelworks.core.spec.DataSpec;
+import org.steelworks.core.spec.ExamplesSpec;
+import org.steelworks.core.spec.RunSpec;
+
+/** An object or a folder that a job reads, and which of the folder's objects it needs. */
+public record S3Input(S3Url url, Part part) {
+
+    /** A selection from a folder. */
+    public enum Part {
+        ALL(".*"),
+        /** The indexes of shards, which say how many tokens there are. */
+        INDEX("index\\.json"),
+        /** A Hugging Face model, without its subfolders and weights in other formats. */
+        MODEL("[^/]*\\.safetensors|" + Part.SMALL),
+        /** Its configuration, tokenizer and licence. */
+        DESCRIPTION(Part.SMALL);
+
+        private static final String SMALL = "[^/]*\\.(json|txt|jinja|model|md)";
+
+        private final Pattern names;
+
+        Part(String names) {
+            this.names = Pattern.compile(names, Pattern.DOTALL);
+        }
+    }
+
+    boolean selects(S3Url object) {
+        String name = object.equals(url) ? url.name() : url.relativize(object);
+        return part.names.matcher(name).matches() || (part != Part.INDEX && ModelLicence.isLicenceFile(name));
+    }
+
+    /** The inputs among the paths of a run on this machine. */
+    public static List<S3Input> among(Stream<String> paths, Part part) {
+        return paths.filter(Objects::nonNull)
+                .flatMap(path -> S3Cache.ofProcess().url(Path.of(path)).stream())
+                .distinct()
+                .map(url -> new S3Input(url, part))
+                .toList();
+    }
+
+    /** The shards of a training run. */
+    public static List<S3Input> shards(RunSpec run, Part part) {
+        return among(
+                Stream.concat(run.data().train().stream(), run.data().validation().stream())
+                        .map(DataSpec.ShardSource::path),
+                part);
+    }
+
+    /** The example files of a run. A fork has its parent's rows instead. */
+    public static List<S3Input> examples(RunSpec run) {
+        ExamplesSpec files = run.examples();
+        return files == null || run.fork() != null
+                ? List.of()
+                : among(
+                        Stream.concat(files.train().stream(), files.validation().stream())
+                                .map(ExamplesSpec.Source::path),
+                        Part.ALL);
+    }
+
+    /**
+     * What a training run still has to copy into its folder.
+     *
+     * @param encoded whether its examples are there
+     */
+    public static List<S3Input> ofStart(RunSpec run, boolean encoded) {
+        List<S3Input> inputs =
+                new ArrayList<>(among(Stream.ofNullable(run.model().init()), Part.MODEL));
+        inputs.addAll(encoded ? List.of() : examples(run));
+        return inputs;
+    }
+}

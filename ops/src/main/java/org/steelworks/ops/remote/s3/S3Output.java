@@ -1,0 +1,184 @@
+package org.steelworks.ops.remote.s3;
+
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.steelworks.core.digest.Sha256;
+import org.steelworks.core.io.Disk;
+import org.steelworks.core.s3.S3Cache;
+import org.steelworks.core.s3.S3Url;
+import org.steelworks.ops.remote.hub.BlobLock;
+
+/**
+ * A result that a command writes into the cache and then uploads. The local folder depends only on the URL, so a repeated command finds
+ * its earlier work. S3 cannot publish a folder atomically, so a marker object keeps readers and other writers away until it is complete.
+ */
+public final class S3Output implements Closeable {
+    private static final int MAX_MARKER_BYTES = 1024;
+
+    private final S3Url url;
+    private final Path work;
+    private final BlobLock lock;
+    private final S3Storage storage;
+    private boolean claimed;
+
+    public S3Output(S3Url url) throws IOException {
+        this(url, S3Settings.ofEnvironment(), S3Cache.ofProcess());
+    }
+
+    S3Output(S3Url url, S3Settings settings, S3Cache cache) throws IOException {
+        this.url = url;
+        S3Copies.createPrivately(cache);
+        work = cache.root()
+                .resolve("outputs")
+                .resolve(Sha256.of(settings.endpoint() + " " + url).substring(0, 32));
+        lock = BlobLock.tryTake(Path.of(work + ".lock"))
+                .orElseThrow(() -> taken(url, "another command on this machine is writing it"));
+        try {
+            Files.createDirectories(files());
+            storage = S3Storage.open(settings);
+        } catch (IOException | RuntimeException e) {
+            lock.close();
+            throw e;
+        }
+    }
+
+    /** Where the command writes. */
+    public Path path() {
+        return files().resolve(url.name());
+    }
+
+    private Path files() {
+        return work.resolve("files");
+    }
+
+    /** Exists once the local result is complete, and names what made it. */
+    private Path madeBy() {
+        return work.resolve("made-by");
+    }
+
+    private S3Url marker() {
+        return url.resolve(CopyRule.UNFINISHED);
+    }
+
+    /**
+     * Reserves an empty folder, which also proves the right to write before the work begins.
+     *
+     * @param command identifies the result
+     * @return whether that result is complete, and only its upload is missing
+     */
+    public boolean claimFolder(String command) throws IOException {
+        Path owner = work.resolve("owner");
+        if (!Files.exists(owner)) {
+            Disk.sync(Files.writeString(owner, UUID.randomUUID().toString()));
+        }
+        Optional<S3Storage.Content> marker = storage.get(marker(), MAX_MARKER_BYTES);
+        if (marker.isEmpty()) {
+            if (!storage.list(url).isEmpty()) {
+                throw taken(url, "the folder is not empty");
+            }
+            storage.putIfAbsent(marker(), Files.readAllBytes(owner));
+        } else if (!Arrays.equals(marker.get().bytes(), Files.readAllBytes(owner))) {
+            throw taken(url, "another machine is writing it, or did not finish");
+        }
+        claimed = true;
+        if (Files.exists(madeBy()) && !Files.readString(madeBy()).equals(command)) {
+            storage.delete(results().keySet());
+            clear();
+        }
+        return Files.exists(madeBy());
+    }
+
+    /** Deletes local work that the command cannot resume. */
+    public void clear() throws IOException {
+        Files.deleteIfExists(madeBy());
+        Disk.delete(files());
+        Files.createDirectories(files());
+    }
+
+    /** Uploads the claimed folder, without the files that an earlier attempt has uploaded, and deletes the local result. */
+    public void publishFolder(String command, S3Progress progress) throws IOException {
+        Disk.sync(Files.writeString(madeBy(), command));
+        Map<S3Url, Path> missing = results();
+        for (S3Object object : storage.list(url)) {
+            if (missing.containsKey(object.url()) && Files.size(missing.get(object.url())) == object.bytes()) {
+                missing.remove(object.url());
+            }
+        }
+        upload(missing, progress);
+        storage.delete(List.of(marker()));
+        claimed = false;
+        clear();
+        Disk.delete(work);
+    }
+
+    private Map<S3Url, Path> results() throws IOException {
+        try (Stream<Path> all = Files.walk(path())) {
+            return all.filter(Files::isRegularFile)
+                    .collect(Collectors.toMap(
+                            file -> url.resolve(path().relativize(file).toString()), file -> file));
+        }
+    }
+
+    /**
+     * Refuses a URL that is taken, for a result that is one file.
+     *
+     * @param beside names that the command may write next to it; those that are taken get an empty local file, so that it avoids them
+     */
+    public void claimFile(List<String> beside) throws IOException {
+        if (url.key().isEmpty()
+                || !storage.list(url).isEmpty()
+                || storage.head(url).isPresent()) {
+            throw taken(url, "it exists already");
+        }
+        clear();
+        for (String name : beside) {
+            if (storage.head(url.parent().resolve(name)).isPresent()) {
+                Files.createFile(files().resolve(name));
+            }
+        }
+    }
+
+    /** Uploads the file and one beside it, whose URL it returns. */
+    public S3Url publishFile(Path beside, S3Progress progress) throws IOException {
+        S3Url other = url.parent().resolve(beside.getFileName().toString());
+        upload(Map.of(url, path()), progress);
+        storage.upload(beside, other);
+        Disk.delete(work);
+        return other;
+    }
+
+    private void upload(Map<S3Url, Path> files, S3Progress progress) throws IOException {
+        storage.uploadAll(
+                files,
+                progress.counting(
+                        url,
+                        files.values().stream()
+                                .mapToLong(file -> file.toFile().length())
+                                .sum()));
+    }
+
+    private static FileAlreadyExistsException taken(S3Url url, String why) {
+        return new FileAlreadyExistsException(url + ": " + why + "; choose another --out, or delete what is there");
+    }
+
+    /** Frees the folder if nothing was uploaded. */
+    @Override
+    public void close() throws IOException {
+        try (lock;
+                storage) {
+            if (claimed && !Files.exists(madeBy())) {
+                storage.delete(List.of(marker()));
+            }
+        }
+    }
+}

@@ -1,0 +1,31 @@
+package org.steelworks.ops.remote.s3;
+
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongConsumer;
+import org.steelworks.core.s3.S3Url;
+
+/** Follows the transfer of a folder. */
+public interface S3Progress {
+    S3Progress NONE = (url, done, total) -> {};
+
+    /** Called by one thread at a time. An exception stops the transfer. */
+    void bytes(S3Url url, long done, long total);
+
+    /** Reports the start, and returns a thread-safe counter of further bytes that reports once a second. */
+    default LongConsumer counting(S3Url url, long total) {
+        bytes(url, 0, total);
+        return new LongConsumer() {
+            private long done;
+            private long reportedNs = System.nanoTime();
+
+            @Override
+            public synchronized void accept(long more) {
+                done += more;
+                if (System.nanoTime() - reportedNs >= TimeUnit.SECONDS.toNanos(1)) {
+                    reportedNs = System.nanoTime();
+                    bytes(url, done, total);
+                }
+            }
+        };
+    }
+}

@@ -1,0 +1,67 @@
+package org.steelworks.ops.remote.s3;
+
+import java.net.URI;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * How S3 is reached.
+ *
+ * @param environment has the standard variables of AWS, including credentials
+ * @param attempts how often in a row a request may fail without progress
+ * @param firstPause the longest pause after the first failure; it doubles with each further one
+ * @param silence after which a connection that moves no byte is given up
+ * @param partBytes of one request of a transfer; S3 demands at least 5 MiB
+ */
+public record S3Settings(
+        Map<String, String> environment, int attempts, Duration firstPause, Duration silence, long partBytes) {
+
+    public static S3Settings ofEnvironment() {
+        return of(System.getenv());
+    }
+
+    /** Eight attempts span about half a minute, in which S3 usually recovers from throttling. */
+    public static S3Settings of(Map<String, String> environment) {
+        String attempts = environment.getOrDefault("AWS_MAX_ATTEMPTS", "").strip();
+        if (!attempts.matches("|[1-9][0-9]{0,8}")) {
+            throw new IllegalArgumentException(
+                    "AWS_MAX_ATTEMPTS is '" + attempts + "': give a whole number of at least 1");
+        }
+        return new S3Settings(
+                environment,
+                attempts.isEmpty() ? 8 : Integer.parseInt(attempts),
+                Duration.ofMillis(300),
+                Duration.ofMinutes(1),
+                32L << 20);
+    }
+
+    public S3Settings withAttempts(int count) {
+        return new S3Settings(environment, count, firstPause, silence, partBytes);
+    }
+
+    /** The value of the first of these variables that is set. */
+    Optional<String> first(String... names) {
+        return Stream.of(names)
+                .map(name -> environment.getOrDefault(name, "").strip())
+                .filter(value -> !value.isEmpty())
+                .findFirst();
+    }
+
+    /** The server, unless the SDK chooses it. The message of a failure does not quote the value, which may hold credentials. */
+    Optional<URI> endpoint() {
+        Optional<String> given = first("AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL");
+        if (given.isPresent()
+                && !given.get().matches("https?://([A-Za-z0-9.-]+|\\[[0-9a-fA-F:]+])(:[0-9]{1,5})?(/[\\w./~-]*)?")) {
+            throw new IllegalArgumentException(
+                    "AWS_ENDPOINT_URL is not the URL of a server: write https://HOST or http://HOST:PORT, without credentials");
+        }
+        return given.map(URI::create);
+    }
+
+    @Override
+    public String toString() {
+        return "S3Settings[environment hidden]";
+    }
+}

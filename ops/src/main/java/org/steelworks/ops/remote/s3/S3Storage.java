@@ -1,0 +1,274 @@
+package org.steelworks.ops.remote.s3;
+
+import com.fasterxml.jackson.databind.node.TextNode;
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.LongConsumer;
+import org.steelworks.core.s3.S3Url;
+import org.steelworks.ops.remote.s3.S3Failure.Kind;
+import software.amazon.awssdk.core.ResponseInputStream;
+import software.amazon.awssdk.core.sync.RequestBody;
+import software.amazon.awssdk.services.s3.model.EncodingType;
+import software.amazon.awssdk.services.s3.model.GetObjectResponse;
+import software.amazon.awssdk.services.s3.model.HeadObjectResponse;
+import software.amazon.awssdk.services.s3.model.ListObjectsV2Response;
+import software.amazon.awssdk.services.s3.model.PutObjectRequest;
+import software.amazon.awssdk.utils.Md5Utils;
+
+/**
+ * A client of S3-compatible storage. Opening one loads the SDK. Thread-safe. Its methods block and retry. They throw {@link S3Failure}
+ * for the server or the network, {@link java.io.InterruptedIOException} after an interrupt, and another {@link IOException} for a disk.
+ */
+public final class S3Storage implements AutoCloseable {
+    /** A small object. */
+    public record Content(byte[] bytes, String etag) {}
+
+    /** A listing is held in memory, where this many objects take about 300 MB. */
+    private static final int MAX_OBJECTS = 1_000_000;
+
+    static final int FILES_AT_ONCE = 8;
+
+    private final Requests requests;
+    private final long partBytes;
+
+    private S3Storage(S3Settings settings) {
+        requests = new Requests(settings);
+        partBytes = settings.partBytes();
+    }
+
+    /** Sends no request. Throws {@link IllegalArgumentException} if a variable has an invalid value. */
+    public static S3Storage open(S3Settings settings) {
+        return new S3Storage(settings);
+    }
+
+    long partBytes() {
+        return partBytes;
+    }
+
+    /** All objects in a folder and below it, sorted by key. Markers of folders are left out. */
+    public List<S3Object> list(S3Url folder) throws IOException {
+        List<S3Object> objects = new ArrayList<>();
+        String next = null;
+        do {
+            String token = next;
+            ListObjectsV2Response page = requests.send(
+                    folder,
+                    client -> client.listObjectsV2(list -> list.bucket(folder.bucket())
+                            .prefix(folder.prefix())
+                            .encodingType(EncodingType.URL)
+                            .continuationToken(token)));
+            for (var entry : page.contents()) {
+                if (!entry.key().endsWith("/")) {
+                    objects.add(object(listed(folder, entry.key()), entry.size(), entry.eTag(), entry.lastModified()));
+                }
+            }
+            if (objects.size() > MAX_OBJECTS) {
+                throw new S3Failure(
+                        Kind.REFUSED,
+                        folder,
+                        "it has more than " + MAX_OBJECTS + " objects",
+                        "Name its subfolders instead");
+            }
+            boolean more = Boolean.TRUE.equals(page.isTruncated());
+            next = more ? page.nextContinuationToken() : null;
+            if (more && (next == null || next.equals(token))) {
+                throw new S3Failure(
+                        Kind.REFUSED,
+                        folder,
+                        "the server does not continue its listing",
+                        "Use a server that supports ListObjectsV2");
+            }
+        } while (next != null);
+        objects.sort(Comparator.comparing(object -> object.url().key()));
+        return objects;
+    }
+
+    private static S3Url listed(S3Url folder, String key) throws S3Failure {
+        try {
+            return folder.resolve(folder.relativize(new S3Url(folder.bucket(), key)));
+        } catch (IllegalArgumentException e) {
+            throw new S3Failure(
+                    Kind.REFUSED,
+                    folder,
+                    "the key " + TextNode.valueOf(key) + " cannot be a file in this folder",
+                    "Rename or delete that object");
+        }
+    }
+
+    /** Empty if there is no such object. The answer does not distinguish that from a missing bucket. */
+    public Optional<S3Object> head(S3Url url) throws IOException {
+        return ifFound(url, client -> {
+            HeadObjectResponse head =
+                    client.headObject(get -> get.bucket(url.bucket()).key(url.key()));
+            return object(url, head.contentLength(), head.eTag(), head.lastModified());
+        });
+    }
+
+    /** Listings have milliseconds, but headers do not. */
+    private static S3Object object(S3Url url, Long bytes, String etag, Instant modified) {
+        return new S3Object(
+                url,
+                bytes == null ? 0 : bytes,
+                quoted(etag),
+                modified == null ? Instant.EPOCH : modified.truncatedTo(ChronoUnit.SECONDS));
+    }
+
+    /** Some servers omit the quotes of an ETag in some answers. */
+    static String quoted(String etag) {
+        return "\"" + Objects.toString(etag, "").replace("\"", "") + "\"";
+    }
+
+    /** Empty if there is no such object. One of more than {@code maxBytes} is refused. */
+    public Optional<Content> get(S3Url url, int maxBytes) throws IOException {
+        return ifFound(url, client -> {
+            ResponseInputStream<GetObjectResponse> body =
+                    client.getObject(get -> get.bucket(url.bucket()).key(url.key()));
+            try {
+                byte[] bytes = body.readNBytes(maxBytes);
+                if (body.read() >= 0) {
+                    throw new S3Failure(
+                            Kind.REFUSED,
+                            url,
+                            "the object has more than the expected " + maxBytes + " bytes",
+                            "Check the URL");
+                }
+                body.close();
+                return new Content(bytes, quoted(body.response().eTag()));
+            } catch (IOException | RuntimeException e) {
+                body.abort();
+                throw e;
+            }
+        });
+    }
+
+    private <T> Optional<T> ifFound(S3Url url, Requests.Request<T> request) throws IOException {
+        try {
+            return Optional.of(requests.send(url, request));
+        } catch (S3Failure e) {
+            if (e.kind() == Kind.NOT_FOUND) {
+                return Optional.empty();
+            }
+            throw e;
+        }
+    }
+
+    /** Creates or replaces an object, and returns its ETag. */
+    public String put(S3Url url, byte[] bytes) throws IOException {
+        return put(url, bytes, PutObjectRequest.builder());
+    }
+
+    /** The same, but fails with {@link Kind#CHANGED} if the object exists. */
+    public String putIfAbsent(S3Url url, byte[] bytes) throws IOException {
+        return put(url, bytes, PutObjectRequest.builder().ifNoneMatch("*"));
+    }
+
+    /** The same, but fails with {@link Kind#CHANGED} unless the object has this ETag. */
+    public String putIfMatch(S3Url url, byte[] bytes, String etag) throws IOException {
+        try {
+            return put(url, bytes, PutObjectRequest.builder().ifMatch(etag));
+        } catch (S3Failure e) {
+            throw e.kind() == Kind.NOT_FOUND ? S3Failure.changed(url) : e;
+        }
+    }
+
+    private String put(S3Url url, byte[] bytes, PutObjectRequest.Builder condition) throws IOException {
+        PutObjectRequest request = condition
+                .bucket(url.bucket())
+                .key(url.key())
+                .contentMD5(Md5Utils.md5AsBase64(bytes))
+                .build();
+        AtomicInteger attempts = new AtomicInteger();
+        try {
+            return requests.send(url, client -> {
+                attempts.incrementAndGet();
+                return quoted(
+                        client.putObject(request, RequestBody.fromBytes(bytes)).eTag());
+            });
+        } catch (S3Failure e) {
+            // an attempt whose answer was lost may have written it
+            if (e.kind() == Kind.CHANGED
+                    && attempts.get() > 1
+                    && head(url).filter(found -> found.bytes() == bytes.length).isPresent()) {
+                return get(url, bytes.length)
+                        .filter(found -> Arrays.equals(found.bytes(), bytes))
+                        .orElseThrow(() -> e)
+                        .etag();
+            }
+            throw e;
+        }
+    }
+
+    /** Uploads a file, and returns the ETag. The object appears only when it is complete. */
+    public String upload(Path file, S3Url url) throws IOException {
+        return upload(file, 0, Files.size(file), url);
+    }
+
+    /** The same for a range of the file. */
+    public String upload(Path file, long offset, long length, S3Url url) throws IOException {
+        return upload(file, offset, length, url, bytes -> {});
+    }
+
+    private String upload(Path file, long offset, long length, S3Url url, LongConsumer progress) throws IOException {
+        try (FileChannel channel = FileChannel.open(file)) {
+            return quoted(new Upload(requests, file, channel, url, progress).run(offset, length, partBytes));
+        }
+    }
+
+    /** @param progress receives each further number of bytes, on any thread */
+    public void uploadAll(Map<S3Url, Path> files, LongConsumer progress) throws IOException {
+
+        List<S3Url> urls = List.copyOf(files.keySet());
+        Parallel.run(urls.size(), FILES_AT_ONCE, i -> {
+            Path file = files.get(urls.get(i));
+            upload(file, 0, Files.size(file), urls.get(i), progress);
+        });
+    }
+
+    /**
+     * Replaces a file atomically with this version of an object, or fails with {@link Kind#CHANGED}. It keeps the finished parts of an
+     * earlier call. Only one caller at a time may download to a target.
+     */
+    public void download(S3Object object, Path target) throws IOException {
+        downloadAll(Map.of(target, object), bytes -> {});
+    }
+
+    /** @param progress receives each further number of bytes, on any thread */
+    public void downloadAll(Map<Path, S3Object> files, LongConsumer progress) throws IOException {
+
+        List<Path> targets = List.copyOf(files.keySet());
+        Parallel.run(targets.size(), FILES_AT_ONCE, i -> {
+            S3Object object = files.get(targets.get(i));
+            new Download(requests, object, targets.get(i), partBytes, progress).run();
+        });
+    }
+
+    /** Deletes objects in any order, and ignores missing ones. Each takes a request, because not all servers accept batches. */
+    public void delete(Collection<S3Url> objects) throws IOException {
+        List<S3Url> urls = List.copyOf(objects);
+        Parallel.run(urls.size(), Requests.AT_ONCE, i -> {
+            S3Url url = urls.get(i);
+            ifFound(
+                    url,
+                    client -> client.deleteObject(
+                            delete -> delete.bucket(url.bucket()).key(url.key())));
+        });
+    }
+
+    @Override
+    public void close() {
+        requests.close();
+    }
+}

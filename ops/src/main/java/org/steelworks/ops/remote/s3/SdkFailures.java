@@ -1,0 +1,98 @@
+package org.steelworks.ops.remote.s3;
+
+import java.security.cert.CertificateException;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.Stream;
+import org.steelworks.core.io.ChildProcess;
+import org.steelworks.core.io.Futures;
+import org.steelworks.core.s3.S3Url;
+import org.steelworks.ops.remote.s3.S3Failure.Kind;
+import software.amazon.awssdk.awscore.exception.AwsServiceException;
+
+/** Explains the SDK's exceptions. A server's own message is never quoted, because it may repeat the request's credentials. */
+final class SdkFailures {
+    static final String CREDENTIALS =
+            "Check AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and AWS_SESSION_TOKEN, or AWS_PROFILE";
+
+    private SdkFailures() {}
+
+    static S3Failure of(S3Url url, String server, Exception failure) {
+        if (failure instanceof AwsServiceException answer) {
+            return ofAnswer(url, server, answer);
+        }
+        List<Throwable> causes = Stream.<Throwable>iterate(failure, Objects::nonNull, Throwable::getCause)
+                .toList();
+        if (causes.stream().anyMatch(CertificateException.class::isInstance)) {
+            return new S3Failure(
+                    Kind.REFUSED,
+                    url,
+                    "the certificate of " + server + " is not trusted",
+                    "Name its certificate authority in AWS_CA_BUNDLE");
+        }
+        return new S3Failure(
+                Kind.UNREACHABLE,
+                url,
+                "the connection to " + server + " failed ("
+                        + ChildProcess.shortened(Futures.message(causes.get(causes.size() - 1))) + ")",
+                "Check the network and AWS_ENDPOINT_URL, and try again");
+    }
+
+    private static S3Failure ofAnswer(S3Url url, String server, AwsServiceException answer) {
+        int status = answer.statusCode();
+        String given = answer.awsErrorDetails() == null
+                ? null
+                : answer.awsErrorDetails().errorCode();
+        String code = given != null && given.matches("[\\w.]{1,64}") ? given : "";
+        String said = " (" + (status + " " + code).strip() + ")";
+        return switch (code) {
+            case "NoSuchBucket" ->
+                new S3Failure(
+                        Kind.NO_BUCKET,
+                        url,
+                        server + " has no bucket " + url.bucket(),
+                        "Create the bucket, or check its name and AWS_ENDPOINT_URL");
+            case "InvalidAccessKeyId", "SignatureDoesNotMatch", "ExpiredToken", "InvalidToken" ->
+                new S3Failure(Kind.DENIED, url, server + " does not accept the credentials" + said, CREDENTIALS);
+            case "RequestTimeTooSkewed" ->
+                new S3Failure(
+                        Kind.REFUSED, url, "this machine's clock differs from that of " + server, "Set the clock");
+            case "AuthorizationHeaderMalformed", "PermanentRedirect" ->
+                new S3Failure(Kind.REFUSED, url, "the bucket is in another region" + said, "Set AWS_REGION");
+            case "InvalidObjectState" ->
+                new S3Failure(Kind.REFUSED, url, "the object is archived" + said, "Restore it first");
+            case "RequestTimeout",
+                    "BadDigest",
+                    "IncompleteBody",
+                    "InternalError",
+                    "SlowDown",
+                    "ConditionalRequestConflict" -> unavailable(url, server, said);
+            default ->
+                switch (status) {
+                    case 401, 403 ->
+                        new S3Failure(
+                                Kind.DENIED,
+                                url,
+                                server + " denies access" + said,
+                                CREDENTIALS + ", and their permissions for this prefix");
+                    case 404 -> new S3Failure(Kind.NOT_FOUND, url, "there is no such object" + said, "Check the URL");
+                    case 412, 416 -> S3Failure.changed(url);
+                    case 408, 429, 500, 502, 503, 504 -> unavailable(url, server, said);
+                    default ->
+                        new S3Failure(
+                                Kind.REFUSED,
+                                url,
+                                server + " refuses the request" + said,
+                                "Check AWS_ENDPOINT_URL, and look up that code in the server's documentation");
+                };
+        };
+    }
+
+    private static S3Failure unavailable(S3Url url, String server, String said) {
+        return new S3Failure(
+                Kind.UNREACHABLE,
+                url,
+                server + " is overloaded or failing" + said,
+                "Try again later, or raise AWS_MAX_ATTEMPTS");
+    }
+}

@@ -1,0 +1,154 @@
+package org.steelworks.ops.remote.s3;
+
+import java.io.BufferedInputStream;
+import java.io.EOFException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Map;
+import java.util.UUID;
+import java.util.function.LongConsumer;
+import org.slf4j.LoggerFactory;
+import org.steelworks.core.s3.S3Url;
+import software.amazon.awssdk.core.sync.RequestBody;
+import software.amazon.awssdk.services.s3.model.CompletedPart;
+import software.amazon.awssdk.services.s3.model.HeadObjectResponse;
+import software.amazon.awssdk.utils.Md5Utils;
+
+/** The upload of a range of a file, in parallel parts. Each part is read for its checksum and again to send it, so none is held in memory. */
+record Upload(Requests requests, Path path, FileChannel file, S3Url url, LongConsumer progress) {
+    /** The limit of S3. */
+    private static final int MAX_PARTS = 10_000;
+
+    private static final int BUFFER_BYTES = 256 << 10;
+
+    /** Metadata that identifies the upload which made an object. */
+    private static final String MARK = "steel-upload";
+
+    /** Returns the object's ETag. */
+    String run(long offset, long length, long smallestPart) throws IOException {
+        if (length <= smallestPart) {
+            String etag = requests.send(url, client -> {
+                String md5 = Md5Utils.md5AsBase64(read(offset, length));
+                return client.putObject(
+                                put -> put.bucket(url.bucket()).key(url.key()).contentMD5(md5), body(offset, length))
+                        .eTag();
+            });
+            progress.accept(length);
+            return etag;
+        }
+        long partBytes = Math.max(smallestPart, (length + MAX_PARTS - 1) / MAX_PARTS);
+        CompletedPart[] parts = new CompletedPart[(int) ((length + partBytes - 1) / partBytes)];
+        String mark = UUID.randomUUID().toString();
+        String id = requests.send(url, client -> client.createMultipartUpload(
+                        create -> create.bucket(url.bucket()).key(url.key()).metadata(Map.of(MARK, mark)))
+                .uploadId());
+        try {
+            Parallel.run(
+                    parts.length,
+                    Requests.AT_ONCE,
+                    i -> parts[i] =
+                            part(id, i + 1, offset + i * partBytes, Math.min(partBytes, length - i * partBytes)));
+            return complete(id, parts, mark);
+        } catch (IOException | RuntimeException e) {
+            abort(id);
+            throw e;
+        }
+    }
+
+    private CompletedPart part(String id, int number, long offset, long length) throws IOException {
+        String etag = requests.send(url, client -> {
+            String md5 = Md5Utils.md5AsBase64(read(offset, length));
+            return client.uploadPart(
+                            part -> part.bucket(url.bucket())
+                                    .key(url.key())
+                                    .uploadId(id)
+                                    .partNumber(number)
+                                    .contentMD5(md5),
+                            body(offset, length))
+                    .eTag();
+        });
+        progress.accept(length);
+        return CompletedPart.builder().partNumber(number).eTag(etag).build();
+    }
+
+    private String complete(String id, CompletedPart[] parts, String mark) throws IOException {
+        try {
+            return requests.send(url, client -> client.completeMultipartUpload(complete -> complete.bucket(url.bucket())
+                            .key(url.key())
+                            .uploadId(id)
+                            .multipartUpload(upload -> upload.parts(parts)))
+                    .eTag());
+        } catch (S3Failure e) {
+            if (e.kind() == S3Failure.Kind.NOT_FOUND) {
+                // an attempt whose answer was lost may have completed it
+                HeadObjectResponse head = requests.send(
+                        url,
+                        client -> client.headObject(
+                                get -> get.bucket(url.bucket()).key(url.key())));
+                if (head.metadata().containsValue(mark)) {
+                    return head.eTag();
+                }
+            }
+            throw e;
+        }
+    }
+
+    /** The server keeps the parts of an unfinished upload, and charges for them. A stop waits only briefly for their removal. */
+    private void abort(String id) {
+        boolean interrupted = Thread.interrupted();
+        try {
+            requests.once(
+                    url,
+                    client -> client.abortMultipartUpload(abort -> abort.bucket(url.bucket())
+                            .key(url.key())
+                            .uploadId(id)
+                            .overrideConfiguration(call -> call.apiCallTimeout(Duration.ofSeconds(5)))));
+        } catch (IOException e) {
+            LoggerFactory.getLogger(Upload.class)
+                    .warn("The parts of an unfinished upload remain on the server: {}", e.getMessage());
+        } finally {
+            if (interrupted) {
+                Thread.currentThread().interrupt();
+            }
+        }
+    }
+
+    private RequestBody body(long offset, long length) {
+        return RequestBody.fromContentProvider(() -> read(offset, length), length, "application/octet-stream");
+    }
+
+    private InputStream read(long offset, long length) {
+        InputStream range = new InputStream() {
+            private long done;
+
+            @Override
+            public int read() {
+                byte[] one = new byte[1];
+                return read(one, 0, 1) < 0 ? -1 : one[0] & 0xff;
+            }
+
+            @Override
+            public int read(byte[] bytes, int from, int most) {
+                if (done == length) {
+                    return -1;
+                }
+                try {
+                    int count =
+                            file.read(ByteBuffer.wrap(bytes, from, (int) Math.min(most, length - done)), offset + done);
+                    if (count < 0) {
+                        throw new EOFException("the file became shorter during its upload");
+                    }
+                    done += count;
+                    return count;
+                } catch (IOException e) {
+                    throw new Requests.DiskFailure(path, e);
+                }
+            }
+        };
+        return new BufferedInputStream(range, (int) Math.min(BUFFER_BYTES, length + 1));
+    }
+}

@@ -1,0 +1,74 @@
+package org.steelworks.ops.remote.s3;
+
+import java.io.FilterInputStream;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import org.steelworks.core.io.Daemons;
+import software.amazon.awssdk.http.ExecutableHttpRequest;
+import software.amazon.awssdk.http.HttpExecuteRequest;
+import software.amazon.awssdk.http.SdkHttpClient;
+import software.amazon.awssdk.http.SdkHttpMethod;
+
+/** Aborts a request whose thread is interrupted, or whose body the server no longer reads. Java's sockets notice neither. */
+final class WatchedHttp implements SdkHttpClient {
+    private static final long CHECK_MS = 250;
+
+    /** @param sentNs when the body last advanced; null if there is none */
+    private record Call(ExecutableHttpRequest request, AtomicLong sentNs) {}
+
+    private final SdkHttpClient http;
+    private final Map<Thread, Call> calls = new ConcurrentHashMap<>();
+    private final ScheduledExecutorService timer =
+            Executors.newSingleThreadScheduledExecutor(Daemons.named("steel-s3-watch"));
+
+    WatchedHttp(SdkHttpClient http, Duration silence) {
+        this.http = http;
+        var unused = timer.scheduleWithFixedDelay(() -> check(silence), CHECK_MS, CHECK_MS, TimeUnit.MILLISECONDS);
+    }
+
+    private void check(Duration silence) {
+        calls.forEach((thread, call) -> {
+            if (thread.isInterrupted()
+                    || (call.sentNs() != null
+                            && System.nanoTime() - call.sentNs().get() > silence.toNanos())) {
+                call.request().abort();
+            }
+        });
+    }
+
+    @Override
+    public ExecutableHttpRequest prepareRequest(HttpExecuteRequest request) {
+        AtomicLong sentNs = new AtomicLong(System.nanoTime());
+        HttpExecuteRequest.Builder watched = HttpExecuteRequest.builder().request(request.httpRequest());
+        request.contentStreamProvider()
+                .ifPresent(body -> watched.contentStreamProvider(() -> new FilterInputStream(body.newStream()) {
+                    @Override
+                    public int read(byte[] bytes, int offset, int length) throws IOException {
+                        sentNs.set(System.nanoTime());
+                        return in.read(bytes, offset, length);
+                    }
+                }));
+        ExecutableHttpRequest prepared = http.prepareRequest(watched.build());
+        // the answer to the POST that completes an upload may take minutes, during which S3 sends blanks
+        boolean sends = request.httpRequest().method() == SdkHttpMethod.PUT;
+        calls.put(Thread.currentThread(), new Call(prepared, sends ? sentNs : null));
+        return prepared;
+    }
+
+    /** The calling thread has read its response. */
+    void finished() {
+        calls.remove(Thread.currentThread());
+    }
+
+    @Override
+    public void close() {
+        timer.shutdownNow();
+        http.close();
+    }
+}

@@ -1,0 +1,102 @@
+package org.steelworks.ops.run.curves;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import org.steelworks.checkpoint.ledger.Bookmark;
+import org.steelworks.checkpoint.store.DirectoryStore;
+
+/** The curves of a run in bounded memory, from {@code metrics.jsonl}. Thread-safe. */
+public final class MetricsHistory {
+    private record State(long position, long unreadable, ThinnedSteps.State steps, ThinnedSteps.State validated) {}
+
+    private final Bookmark mark;
+    private final MetricsTail tail;
+    private final ThinnedSteps steps = new ThinnedSteps();
+    private final ThinnedSteps validated = new ThinnedSteps();
+    /** The newest line, where it was not parsed. */
+    private byte[] passed;
+
+    private long passedUnreadable;
+
+    public MetricsHistory(Path path) {
+        this.tail = new MetricsTail(path);
+        this.mark = new Bookmark(
+                new DirectoryStore(path.toAbsolutePath().getParent()),
+                "",
+                path.getFileName().toString(),
+                "curves");
+    }
+
+    /**
+     * Reads what is new. A file that is not there yet has no steps; one that became shorter is read again.
+     *
+     * @throws IOException when it cannot be read
+     */
+    public synchronized void refresh() throws IOException {
+        if (tail.position() == 0) {
+            mark.read(State.class).ifPresent(this::restore);
+        }
+        passed = null;
+        tail.readLines(
+                () -> {
+                    steps.clear();
+                    validated.clear();
+                },
+                this::take);
+        if (passed != null) {
+            try {
+                steps.newest(StepMetricsJson.parse(passed, 0, passed.length));
+            } catch (IOException e) {
+                passedUnreadable++;
+            }
+        }
+    }
+
+    private void restore(State state) {
+        tail.skipTo(state.position());
+        passedUnreadable = state.unreadable();
+        steps.restore(state.steps());
+        validated.restore(state.validated());
+    }
+
+    /** Spares later readers what was read so far. Only for the node that coordinates the run. */
+    synchronized void saveBookmark() {
+        mark.moveTo(tail.position(), () -> new State(tail.position(), unreadable(), steps.state(), validated.state()));
+    }
+
+    /** Parses what is shown alone: most lines of a long run are not. */
+    private void take(byte[] bytes, int from, int length) throws IOException {
+        if (steps.wantsNext() || StepMetricsJson.isValidated(bytes, from, length)) {
+            passed = null;
+            add(StepMetricsJson.parse(bytes, from, length));
+        } else {
+            passed = Arrays.copyOfRange(bytes, from, from + length);
+            steps.skip();
+        }
+    }
+
+    private void add(StepMetrics metrics) {
+        steps.add(metrics);
+        if (metrics.validationLoss() != null) {
+            validated.add(metrics);
+        }
+    }
+
+    /** Steps 1, 1 + stride, 1 + 2 stride, … and the newest; besides them, thinned out alike, those that were validated. */
+    public synchronized List<StepMetrics> points() {
+        SortedMap<Long, StepMetrics> points = new TreeMap<>();
+        steps.points().forEach(point -> points.put(point.step(), point));
+        validated.points().forEach(point -> points.put(point.step(), point));
+        return new ArrayList<>(points.values());
+    }
+
+    /** Lines that were to be shown and are no metrics. */
+    public synchronized long unreadable() {
+        return tail.unreadable() + passedUnreadable;
+    }
+}

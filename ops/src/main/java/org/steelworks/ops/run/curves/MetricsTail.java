@@ -1,0 +1,121 @@
+package org.steelworks.ops.run.curves;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.function.Consumer;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.steelworks.core.io.Disk;
+
+/** Reads {@code metrics.jsonl} as it grows: whole lines only, each once. One thread at a time. */
+public final class MetricsTail {
+    private static final int READ_BYTES = 256 << 10;
+    private static final int PROBE_BYTES = 4 << 10;
+    private static final Pattern LINE_START = Pattern.compile("\n\\{\"step\": ?(\\d{1,18}),");
+
+    /** Takes a line without its end; the bytes are only its own during the call. */
+    @FunctionalInterface
+    public interface Lines {
+        /** @throws IOException where it is no metrics */
+        void take(byte[] bytes, int from, int length) throws IOException;
+    }
+
+    private final Path path;
+    private long position;
+    private long unreadable;
+
+    public MetricsTail(Path path) {
+        this.path = path;
+    }
+
+    /**
+     * Gives what was appended since the last time. A file that is not there yet has no steps.
+     *
+     * @param restart called first where the file became shorter and is read from its start again
+     * @throws IOException when it cannot be read
+     */
+    void read(Runnable restart, Consumer<StepMetrics> steps) throws IOException {
+        readLines(restart, (bytes, from, length) -> steps.accept(StepMetricsJson.parse(bytes, from, length)));
+    }
+
+    /** The same, for a reader that need not parse every line. */
+    public void readLines(Runnable restart, Lines lines) throws IOException {
+        if (!Files.isRegularFile(path)) {
+            return;
+        }
+        try (FileChannel channel = FileChannel.open(path, StandardOpenOption.READ)) {
+            if (channel.size() < position) {
+                position = 0;
+                restart.run();
+            }
+            read(channel, lines);
+        }
+    }
+
+    private void read(FileChannel channel, Lines lines) throws IOException {
+        ByteBuffer buffer = ByteBuffer.allocate(READ_BYTES);
+        while (channel.read(buffer, position + buffer.position()) > 0) {
+            byte[] bytes = buffer.array();
+            int read = buffer.position();
+            int from = 0;
+            for (int i = 0; i < read; i++) {
+                if (bytes[i] == '\n') {
+                    give(bytes, from, i - from, lines);
+                    from = i + 1;
+                }
+            }
+            position += from;
+            buffer.flip().position(from);
+            buffer.compact();
+            if (!buffer.hasRemaining()) {
+                buffer = ByteBuffer.allocate(2 * buffer.capacity()).put(buffer.flip());
+            }
+        }
+    }
+
+    private void give(byte[] bytes, int from, int length, Lines lines) {
+        try {
+            lines.take(bytes, from, length);
+        } catch (IOException e) {
+            unreadable++;
+        }
+    }
+
+    /** The offset of the next line. */
+    long position() {
+        return position;
+    }
+
+    void skipTo(long offset) {
+        position = offset;
+    }
+
+    /** Skips most lines up to a step. Searches from the end, so the cost depends only on the lines after that step. */
+    void skipTowards(long step) throws IOException {
+        if (!Files.isRegularFile(path)) {
+            return;
+        }
+        try (FileChannel channel = FileChannel.open(path, StandardOpenOption.READ)) {
+            long size = channel.size();
+            for (long back = PROBE_BYTES; back < size; back *= 2) {
+                ByteBuffer probe = ByteBuffer.allocate(PROBE_BYTES);
+                Disk.read(channel, probe, size - back);
+                Matcher line = LINE_START.matcher(new String(probe.array(), StandardCharsets.ISO_8859_1));
+                if (line.find() && Long.parseLong(line.group(1)) <= step) {
+                    position = size - back + line.start() + 1;
+                    return;
+                }
+            }
+        }
+    }
+
+    /** Whole lines that were no metrics. */
+    long unreadable() {
+        return unreadable;
+    }
+}

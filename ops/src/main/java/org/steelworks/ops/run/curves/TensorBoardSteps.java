@@ -1,0 +1,92 @@
+package org.steelworks.ops.run.curves;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.steelworks.core.io.Disk;
+
+/** Looks up how far the event files of a folder go, so that a resumed run does not write a step twice. */
+final class TensorBoardSteps {
+    private static final int STEP_FIELD = 2;
+    /** A record's length and the checksum of that. */
+    private static final int HEADER_BYTES = 12;
+    /** Room for several records. */
+    private static final int WINDOW_BYTES = 8 << 10;
+
+    private TensorBoardSteps() {}
+
+    /** The highest step in the folder's event files, 0 where there is none. A torn last record does not count. */
+    static long last(Path folder) throws IOException {
+        if (!Files.isDirectory(folder)) {
+            return 0;
+        }
+        long last = 0;
+        for (Path file : Disk.list(folder, one -> one.getFileName().toString().startsWith("events.out.tfevents."))) {
+            last = Math.max(last, lastOf(file));
+        }
+        return last;
+    }
+
+    /** Steps rise within a file, so it is read from its end, in windows that overlap by more than a record. */
+    private static long lastOf(Path file) throws IOException {
+        try (FileChannel channel = FileChannel.open(file)) {
+            long last = 0;
+            for (long end = channel.size(); end > 0 && last == 0; end -= WINDOW_BYTES / 2) {
+                ByteBuffer window = ByteBuffer.allocate((int) Math.min(WINDOW_BYTES, end));
+                Disk.read(channel, window, end - window.capacity());
+                last = lastOf(window.clear().order(ByteOrder.LITTLE_ENDIAN));
+            }
+            return last;
+        }
+    }
+
+    /** Records are recognized by their two checksums. */
+    private static long lastOf(ByteBuffer window) {
+        long last = 0;
+        for (int at = 0; at + HEADER_BYTES < window.limit(); at++) {
+            long length = window.getLong(at);
+            int data = at + HEADER_BYTES;
+            if (length > 0
+                    && length <= window.limit() - data - Integer.BYTES
+                    && isIntact(window, at, Long.BYTES)
+                    && isIntact(window, data, (int) length)) {
+                last = Math.max(last, step(window.slice(data, (int) length)));
+            }
+        }
+        return last;
+    }
+
+    private static boolean isIntact(ByteBuffer window, int from, int length) {
+        return window.getInt(from + length) == TensorBoardFile.maskedCrc(window.array(), from, length);
+    }
+
+    /** The step of an event: its fields before the summary are a fixed 64-bit time and the step. */
+    private static long step(ByteBuffer event) {
+        while (event.hasRemaining()) {
+            long tag = varint(event);
+            if (tag >>> 3 == STEP_FIELD) {
+                return varint(event);
+            }
+            if ((tag & 7) != 1 || event.remaining() < 8) {
+                return 0;
+            }
+            event.position(event.position() + 8);
+        }
+        return 0;
+    }
+
+    private static long varint(ByteBuffer bytes) {
+        long value = 0;
+        for (int shift = 0; bytes.hasRemaining(); shift += 7) {
+            byte next = bytes.get();
+            value |= (long) (next & 0x7f) << shift;
+            if (next >= 0) {
+                return value;
+            }
+        }
+        return value;
+    }
+}

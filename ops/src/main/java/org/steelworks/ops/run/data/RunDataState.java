@@ -1,0 +1,274 @@
+package org.steelworks.ops.run.data;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.steelworks.checkpoint.format.BaseModel;
+import org.steelworks.checkpoint.huggingface.AdaptedModel;
+import org.steelworks.core.id.RunId;
+import org.steelworks.core.ledger.BlockTable;
+import org.steelworks.core.ledger.DataLedger;
+import org.steelworks.core.ledger.ShardEntry;
+import org.steelworks.core.recipe.Recipe;
+import org.steelworks.core.s3.S3Cache;
+import org.steelworks.core.spec.DataSpec;
+import org.steelworks.core.spec.ModelSource;
+import org.steelworks.core.spec.RunSpec;
+import org.steelworks.core.spec.SpecDigest;
+import org.steelworks.data.feed.ShardRequest;
+import org.steelworks.data.growth.Addition;
+import org.steelworks.data.growth.DataRecord;
+import org.steelworks.data.growth.ListedShard;
+import org.steelworks.data.plan.FeedPlan;
+import org.steelworks.data.shard.BlockSource;
+import org.steelworks.data.shard.PackedWith;
+import org.steelworks.data.shard.ShardDamage;
+import org.steelworks.data.shard.ShardListing;
+import org.steelworks.data.shard.format.InvalidShard;
+import org.steelworks.ops.platform.child.ChildTasks;
+import org.steelworks.ops.run.files.RunDataFile;
+import org.steelworks.ops.run.files.RunFolder;
+import org.steelworks.ops.run.files.ShardTrust;
+
+/**
+ * What is kept of a run's data where it is coordinated, whichever node has the shards open: the list of them, the ledger,
+ * and what of them the recipe's digest needs. Any thread.
+ */
+public final class RunDataState {
+    private final RunSpec spec;
+    private final RunDataFile record;
+    private final FeedPlan feed;
+    private final ShardListing listing;
+    private final int validationBatches;
+    private final Digests digests;
+
+    /**
+     * What is computed from the run's starting model and tokenizer.
+     *
+     * @param tokenizer null where the run has none
+     * @param base null unless the run trains an adapter
+     */
+    public record Digests(String recipe, String tokenizer, BaseModel base) {}
+
+    private RunDataState(RunSpec spec, RunDataFile record, ShardListing listing, Digests digests) {
+        this.spec = spec;
+        this.record = record;
+        this.feed = plan(spec);
+        this.listing = listing;
+        ShardRequest.Validation validation = validation(spec);
+        this.validationBatches =
+                validation == null ? 0 : validation.batches(listing.validation().blocks());
+        this.digests = digests;
+    }
+
+    /**
+     * Which shards a run needs.
+     *
+     * @param dir folder of the run
+     * @param known its record, or null for a new run
+     */
+    public static ShardRequest request(RunId run, RunSpec spec, Path dir, DataRecord known) throws InvalidShard {
+        Path file = dir.resolve(RunDataFile.FILE);
+        if (known != null && known.first().size() != spec.data().train().size()) {
+            throw new InvalidShard("data.train names " + spec.data().train().size() + " shard sets, but " + file
+                    + " has " + known.first().size() + ": resume with the sets that the run began with");
+        }
+        ShardRequest request = new ShardRequest(
+                run,
+                named(spec.data().train()),
+                List.of(),
+                known == null ? List.of() : known.first(),
+                file.toString(),
+                sampleLength(spec) - 1,
+                spec.train().ignoreIndex(),
+                spec.data().order(),
+                spec.train().seed(),
+                plan(spec),
+                spec.objective() == null ? spec.model().spec().vocabSize() : BlockSource.ANY_NUMBER,
+                validation(spec));
+        if (known != null) {
+            for (Addition addition : known.additions()) {
+                request = request.with(new ShardRequest.Added(addition.set(), addition.paths()), addition.shards());
+            }
+        }
+        return request;
+    }
+
+    /** Each node has its own copy of shards in S3. */
+    private static List<DataSpec.ShardSource> named(List<DataSpec.ShardSource> sets) {
+        return sets.stream()
+                .map(set -> new DataSpec.ShardSource(S3Cache.ofProcess().name(set.path()), set.weight()))
+                .toList();
+    }
+
+    /** Numbers of a sample; those of fine-tuning have marks besides ids. */
+    private static int sampleLength(RunSpec spec) {
+        return spec.objective() == null
+                ? spec.data().blockLength()
+                : spec.objective().sampleLength();
+    }
+
+    private static FeedPlan plan(RunSpec spec) {
+        return new FeedPlan(
+                spec.train().globalBatch(),
+                spec.train().microBatch(),
+                spec.train().accumulate());
+    }
+
+    private static ShardRequest.Validation validation(RunSpec spec) {
+        List<DataSpec.ShardSource> sets = spec.data().validation();
+        int most = spec.train().validateEvery() > 0 ? spec.train().validateBatches() : 0;
+        return sets.isEmpty()
+                ? null
+                : new ShardRequest.Validation(named(sets), most, spec.train().microBatch());
+    }
+
+    /**
+     * Makes the book of a run. Reads the tokenizer and what the recipe begins with: call it on a blocking dispatcher.
+     *
+     * @param dir folder of the run; may not exist yet
+     * @param known its record, or null for a new run, which begins with what is listed
+     * @param listing what a node found for the {@link #request}
+     * @throws IOException where the shards do not fit the recipe, naming what and why
+     */
+    public static RunDataState of(RunSpec spec, Path dir, DataRecord known, ShardListing listing) throws IOException {
+        String tokenizerDigest = TokenizerFit.check(spec, listing.packed());
+        RunDataFile record = record(spec, dir, known, listing);
+        String recipeDigest = digest(spec, record, listing);
+        ModelSource model = spec.model();
+        BaseModel base = model.spec().hasLora()
+                ? AdaptedModel.identify(Path.of(model.init()), model.spec().base())
+                : null;
+        return new RunDataState(spec, record, listing, new Digests(recipeDigest, tokenizerDigest, base));
+    }
+
+    /** The same with digests that another process has computed. It reads neither the model nor the tokenizer. */
+    public static RunDataState of(RunSpec spec, Path dir, DataRecord known, ShardListing listing, Digests digests)
+            throws IOException {
+        return new RunDataState(spec, record(spec, dir, known, listing), listing, digests);
+    }
+
+    public Digests digests() {
+        return digests;
+    }
+
+    static RunDataFile record(RunSpec spec, Path dir, DataRecord known, ShardListing listing) throws IOException {
+        DataRecord record = known == null ? new DataRecord(listing.sets(), List.of()) : known;
+        return RunDataFile.of(dir, weights(spec), spec.train().globalBatch(), record);
+    }
+
+    /** Weights of the sets that the run began with. */
+    public static List<Double> weights(RunSpec spec) {
+        return spec.data().train().stream().map(DataSpec.ShardSource::weight).toList();
+    }
+
+    /** All shards of the run, and where they come in. */
+    public RunDataFile record() {
+        return record;
+    }
+
+    /** The ledger of what has its place. */
+    public DataLedger ledger() {
+        return record.ledger();
+    }
+
+    /** Samples of each step. */
+    public FeedPlan feed() {
+        return feed;
+    }
+
+    /** @param node that feeds the run, with the damage that it has found in the past */
+    public ShardTrust.Setup shardSetup(String node, List<ShardDamage> repaired) {
+        List<ShardEntry> validation =
+                listing.validation() == null ? List.of() : new BlockTable(listing.validation()).shards();
+        return new ShardTrust.Setup(
+                spec.data().order(), spec.train().seed(), spec.train().steps(), validation, node, repaired);
+    }
+
+    /** The size of all samples with 32-bit ids. */
+    public long sampleBytes() {
+        long blocks = ledger().blocks()
+                + (listing.validation() == null ? 0 : listing.validation().blocks());
+        return blocks * sampleLength(spec) * Integer.BYTES;
+    }
+
+    /** Micro-batches of a validation, 0 for none. */
+    public int validationBatches() {
+        return validationBatches;
+    }
+
+    /** Digest of the recipe with the data that the run began with. */
+    public String recipeDigest() {
+        return digests.recipe();
+    }
+
+    /** The frozen model of a run that trains an adapter; else null. */
+    public BaseModel base() {
+        return digests.base();
+    }
+
+    /** Null where the run has no tokenizer. */
+    public String tokenizerDigest() {
+        return digests.tokenizer();
+    }
+
+    /** What a user should know of files that were passed over, a sentence each. */
+    public List<String> notes() {
+        return listing.notes();
+    }
+
+    /**
+     * What joins the run of shards that a node has opened. Reads the tokenizer.
+     *
+     * @throws InvalidShard where they cannot join, naming which and why
+     */
+    public Addition addition(
+            ShardRequest.Added added, List<ListedShard> shards, List<PackedWith> packed, ChildTasks tasks)
+            throws IOException {
+        List<PackedWith> all = new ArrayList<>(listing.packed());
+        all.addAll(packed);
+        return AddedShards.addition(spec, record, added, shards, all, tasks);
+    }
+
+    /** What the run's files must know. */
+    public RunFolder folder(RunId run, Path dir, Recipe recipe, long fence) {
+        return new RunFolder(
+                run,
+                dir,
+                RunFolder.checkpoints(dir, spec.checkpoint()),
+                recipe.resolvedYaml(),
+                digests.recipe(),
+                digests.tokenizer(),
+                spec.model().spec(),
+                record,
+                feed,
+                spec.data().sequenceLength(),
+                RunFolder.Retention.of(spec),
+                fence,
+                spec.objective(),
+                digests.base());
+    }
+
+    static String digest(RunSpec spec, RunDataFile record, ShardListing listing) throws IOException {
+        DataLedger first = record.firstLedger();
+        Map<String, String> contents = new TreeMap<>();
+        List<DataSpec.ShardSource> train = spec.data().train();
+        for (int set = 0; set < train.size(); set++) {
+            contents.put(train.get(set).path(), first.sets().get(set).toCanonicalJson());
+        }
+        List<DataSpec.ShardSource> validation = spec.data().validation();
+        for (int set = 0; set < validation.size(); set++) {
+            contents.put(
+                    validation.get(set).path(),
+                    listing.validation().sets().get(set).toCanonicalJson());
+        }
+        if (spec.model().init() != null) {
+            contents.put(
+                    spec.model().init(), FolderDigest.of(Path.of(spec.model().init())));
+        }
+        return SpecDigest.of(spec, contents);
+    }
+}

@@ -1,0 +1,92 @@
+package org.steelworks.ops.run.data;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import org.steelworks.core.s3.S3Cache;
+import org.steelworks.data.finetune.row.InputReport;
+
+/** How often a run reads each source of its training data. */
+public record SourcePasses(List<Passes> sources) {
+    /** A source is not warned of below this number of passes. */
+    private static final double REPEATED = 2;
+
+    /** Nor below this multiple of the passes through the other sources together. */
+    private static final double FAR_MORE = 4;
+
+    /**
+     * A path of {@code data.train}.
+     *
+     * @param samples blocks, rows, pairs or prompts; 0 where they are not known
+     */
+    public record Source(String path, double weight, long samples) {}
+
+    /**
+     * The passes through a source.
+     *
+     * @param samples 0 where they are not known
+     * @param passes 0 where they are not known
+     */
+    public record Passes(String path, long samples, double passes) {
+        public Passes {
+            path = S3Cache.ofProcess().name(path);
+        }
+    }
+
+    public SourcePasses {
+        sources = List.copyOf(sources);
+    }
+
+    /** For a run that mixes the sources by their weights. */
+    public static SourcePasses of(long steps, int batch, List<Source> sources) {
+        double perWeight = (double) steps
+                * batch
+                / sources.stream().mapToDouble(Source::weight).sum();
+        return new SourcePasses(sources.stream()
+                .map(source -> new Passes(
+                        source.path(),
+                        source.samples(),
+                        source.samples() == 0 ? 0 : perWeight * source.weight() / source.samples()))
+                .toList());
+    }
+
+    /** A line for each source whose passes are known. */
+    public List<String> lines() {
+        return sources.stream()
+                .filter(source -> source.passes() > 0)
+                .map(source -> number(source.passes()) + " passes through " + InputReport.visible(source.path())
+                        + (source.samples() == 0
+                                ? ""
+                                : String.format(
+                                        Locale.ROOT,
+                                        source.samples() == 1 ? " (%,d sample)" : " (%,d samples)",
+                                        source.samples())))
+                .toList();
+    }
+
+    /** A warning for each source that is repeated far more than the others. */
+    public List<String> warnings() {
+        long samples = sources.stream().mapToLong(Passes::samples).sum();
+        double drawn = sources.stream()
+                .mapToDouble(source -> source.passes() * source.samples())
+                .sum();
+        List<String> warnings = new ArrayList<>();
+        for (Passes source : sources) {
+            if (source.passes() < REPEATED || source.samples() == samples) {
+                continue;
+            }
+            double others = (drawn - source.passes() * source.samples()) / (samples - source.samples());
+            if (source.passes() >= FAR_MORE * others) {
+                warnings.add("warning: data.train: " + InputReport.visible(source.path())
+                        + " is repeated far more than the other sources (" + number(source.passes())
+                        + " passes against " + number(others)
+                        + "), so the model may memorize it. Lower its weight, which sets its share of the samples");
+            }
+        }
+        return warnings;
+    }
+
+    private static String number(double passes) {
+        return String.format(Locale.ROOT, passes < 0.01 ? "%.2g" : "%,.2f", passes);
+    }
+}

@@ -1,0 +1,181 @@
+package org.steelworks.ops.run.data;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletionStage;
+import org.apache.pekko.actor.typed.Behavior;
+import org.apache.pekko.actor.typed.javadsl.Behaviors;
+import org.steelworks.core.id.JobId;
+import org.steelworks.core.id.RunId;
+import org.steelworks.core.job.DataRequest;
+import org.steelworks.core.job.JobAnswer;
+import org.steelworks.core.job.RunCommand;
+import org.steelworks.core.recipe.Overrides;
+import org.steelworks.core.recipe.Recipe;
+import org.steelworks.core.spec.RunSpec;
+import org.steelworks.data.growth.Addition;
+import org.steelworks.data.growth.DataRecord;
+import org.steelworks.data.growth.MixtureChange;
+import org.steelworks.ops.platform.child.ChildTask;
+import org.steelworks.ops.platform.child.ChildTasks;
+import org.steelworks.ops.platform.child.TaskProgress;
+import org.steelworks.ops.run.files.FolderRecipe;
+import org.steelworks.ops.run.files.RunDataFile;
+import org.steelworks.ops.run.files.RunFolder;
+import org.steelworks.ops.run.files.RunRecipes;
+
+/** Changes the data of runs that are not going on; that comes in when they go on. */
+public final class StoppedRunData {
+    private StoppedRunData() {}
+
+    /** Changes the data of a job without a run, in a child process, answers, and ends. */
+    public static Behavior<Void> changing(DataRequest request) {
+        return Behaviors.<Object>setup(context -> {
+                    CompletionStage<JobAnswer> changing =
+                            ChildTasks.of(context.getSystem()).start(task(request));
+                    context.pipeToSelf(
+                            changing, (answer, failure) -> failure == null ? answer : DataAnswers.refused(failure));
+                    return Behaviors.receiveMessage(answer -> {
+                        request.asked().replyTo().tell((JobAnswer) answer);
+                        return Behaviors.stopped();
+                    });
+                })
+                .narrow();
+    }
+
+    private static ChildTask<JobAnswer> task(DataRequest request) {
+        if (request.asked() instanceof RunCommand.MixData mix) {
+            return new Mix(request.job(), request.recipe(), request.dir(), mix.weights());
+        }
+        RunCommand.AddData add = (RunCommand.AddData) request.asked();
+        return new Add(
+                request.job(),
+                request.recipe(),
+                request.dir(),
+                add.paths().stream().map(Path::of).toList(),
+                add.set());
+    }
+
+    private record Mix(JobId job, Recipe recipe, Path dir, Map<String, Double> weights)
+            implements ChildTask<JobAnswer> {
+        @Override
+        public ChildTask.Kind kind() {
+            return ChildTask.Kind.REQUEST;
+        }
+
+        @Override
+        public String activity() {
+            return "changing the mixture of " + dir;
+        }
+
+        @Override
+        public JobAnswer run(TaskProgress progress) throws IOException {
+            Files.createDirectories(dir);
+            return DataAnswers.mixed(job, mix(recipe, dir, weights));
+        }
+    }
+
+    private record Add(JobId job, Recipe recipe, Path dir, List<Path> paths, String set)
+            implements ChildTask<JobAnswer> {
+        @Override
+        public ChildTask.Kind kind() {
+            return ChildTask.Kind.JOB;
+        }
+
+        @Override
+        public String activity() {
+            return "reading the shards in " + paths;
+        }
+
+        @Override
+        public JobAnswer run(TaskProgress progress) throws IOException {
+            Files.createDirectories(dir);
+            return DataAnswers.added(job, add(recipe, dir, paths, set));
+        }
+    }
+
+    /**
+     * Adds shards to a run of {@code train} or {@code quickstart} that is not going on.
+     *
+     * @param dir folder of the run
+     * @param paths absolute shard files or folders of them
+     * @param set which shard set they are for: its number from 0, or its absolute path; null where the run has only one
+     * @throws NoSuchFileException where the folder holds no run
+     * @throws IOException naming what cannot be added and why, or who works in the folder
+     */
+    public static Addition add(Path dir, List<Path> paths, String set) throws IOException {
+        return add(recipe(dir), dir, paths, set);
+    }
+
+    /**
+     * Gives the sets of a run of {@code train} or {@code quickstart} that is not going on other weights.
+     *
+     * @param dir folder of the run
+     * @param weights by number of a set, or its absolute path; one that is not named keeps its weight
+     * @throws NoSuchFileException where the folder holds no run
+     * @throws IOException saying why the run cannot take them, or who works in the folder
+     */
+    public static MixtureChange mix(Path dir, Map<String, Double> weights) throws IOException {
+        return mix(recipe(dir), dir, weights);
+    }
+
+    private static Recipe recipe(Path dir) throws IOException {
+        Path recipe = dir.resolve(RunFolder.RECIPE);
+        if (!Files.isRegularFile(recipe)) {
+            throw new NoSuchFileException(recipe
+                    + ": there is no such file; specify the folder of a training run (the --dir of steel train)");
+        }
+        return RunRecipes.reader().read(recipe, new Overrides(List.of(), Map.of()));
+    }
+
+    private static Addition add(Recipe recipe, Path dir, List<Path> paths, String set) throws IOException {
+        RunSpec spec = training(recipe, dir);
+        RunDataFile data = known(recipe, dir);
+        try (AddedShards added = AddedShards.open(spec, data, paths, set)) {
+            data.addToStopped(added.addition());
+            return added.addition();
+        }
+    }
+
+    private static MixtureChange mix(Recipe recipe, Path dir, Map<String, Double> weights) throws IOException {
+        Map<Integer, Double> asked = AskedWeights.of(training(recipe, dir), weights);
+        return known(recipe, dir).mixStopped(asked);
+    }
+
+    /**
+     * Refuses runs whose data stay as they are.
+     *
+     * @param run what the message calls it
+     */
+    public static void requireGrowing(RunSpec spec, String run) throws IOException {
+        if (!spec.kind().trains()) {
+            throw new IOException(run + " is of kind " + spec.kind().key() + ": only training has data to change");
+        }
+        if (spec.kind().tunes()) {
+            throw new IOException(run + " is of kind " + spec.kind().key()
+                    + " and keeps the examples that it began with: to train on other examples, start a new"
+                    + " run with this one as its model.init");
+        }
+    }
+
+    private static RunSpec training(Recipe recipe, Path dir) throws IOException {
+        requireGrowing(recipe.spec(), dir.toString());
+        return recipe.spec();
+    }
+
+    private static RunDataFile known(Recipe recipe, Path dir) throws IOException {
+        RunSpec spec = recipe.spec();
+        DataRecord record = RunDataFile.read(dir);
+        if (record != null) {
+            return RunDataFile.of(dir, RunDataState.weights(spec), spec.train().globalBatch(), record);
+        }
+        try (RunData opened = RunData.open(spec, dir)) {
+            FolderRecipe.requireSame(opened.folder(new RunId("stopped"), dir, recipe, 0), RunRecipes.reader());
+            return opened.record();
+        }
+    }
+}

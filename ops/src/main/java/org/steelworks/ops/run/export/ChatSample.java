@@ -1,0 +1,182 @@
+package org.steelworks.ops.run.export;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.steelworks.text.chat.ChatMessage;
+import org.steelworks.text.chat.ChatRequest;
+import org.steelworks.text.chat.ToolCall;
+
+/**
+ * A conversation whose values are markers, so that they can be found in a template's output.
+ *
+ * @param turns a letter for each of at most ten messages: {@code u} for the user, {@code a} for an answer, {@code c} for a call,
+ *     {@code d} for two calls, {@code b} for both text and a call, and {@code r} for a tool's result
+ * @param system whether a system message comes first
+ * @param tools the number of tools that are offered
+ */
+record ChatSample(String turns, boolean system, int tools) {
+
+    private static final String PREFIX = "Sample0";
+    /** Nine letters and digits, which Mistral requires of a call id. The groups are the slot and the number. */
+    static final Pattern MARKER = Pattern.compile(PREFIX + "([A-O])(\\d)");
+
+    /** A value of a conversation, and the Go expression that gives it in Ollama. */
+    enum Slot {
+        SYSTEM("$.System"),
+        USER(".Content"),
+        ANSWER(".Content"),
+        RESULT(".Content"),
+        QUOTED_RESULT("json .Content"),
+        RESULT_NAME(".ToolName"),
+        RESULT_ID(".ToolCallID"),
+        CALL_NAME(".Function.Name"),
+        CALL_ID(".ID"),
+        ARGUMENTS("json .Function.Arguments"),
+        TOOL("json ."),
+        FUNCTION("json .Function"),
+        TOOL_NAME(".Function.Name"),
+        DESCRIPTION(".Function.Description"),
+        PARAMETERS("json .Function.Parameters");
+
+        private static final List<Slot> ALL = List.of(values());
+        final String expression;
+
+        Slot(String expression) {
+            this.expression = expression;
+        }
+
+        static Slot of(String letter) {
+            return ALL.get(letter.charAt(0) - 'A');
+        }
+
+        /** @param number of the message, the call in its message, or the tool */
+        String marker(int number) {
+            return PREFIX + (char) ('A' + ALL.indexOf(this)) + number;
+        }
+    }
+
+    /** The same system message and tools with other messages. */
+    ChatSample with(String otherTurns) {
+        return new ChatSample(otherTurns, system, tools);
+    }
+
+    /** Empty before the first message and after the last. */
+    String role(int turn) {
+        if (turn < 0 || turn >= turns.length()) {
+            return "";
+        }
+        return switch (turns.charAt(turn)) {
+            case 'u' -> "user";
+            case 'r' -> "tool";
+            default -> "assistant";
+        };
+    }
+
+    int calls(int turn) {
+        return switch (turns.charAt(turn)) {
+            case 'b', 'c' -> 1;
+            case 'd' -> 2;
+            default -> 0;
+        };
+    }
+
+    String content(int turn) {
+        return switch (turns.charAt(turn)) {
+            case 'u' -> Slot.USER.marker(turn);
+            case 'a', 'b' -> Slot.ANSWER.marker(turn);
+            // the quotation mark shows whether the template writes a result as JSON
+            case 'r' -> Slot.RESULT.marker(turn) + '"';
+            default -> "";
+        };
+    }
+
+    ChatRequest request() {
+        List<ChatMessage> messages = new ArrayList<>();
+        if (system) {
+            messages.add(new ChatMessage("system", Slot.SYSTEM.marker(0)));
+        }
+        for (int turn = 0; turn < turns.length(); turn++) {
+            List<ToolCall> calls = IntStream.range(0, calls(turn))
+                    .mapToObj(call ->
+                            new ToolCall(Slot.CALL_NAME.marker(call), arguments(call), Slot.CALL_ID.marker(call)))
+                    .toList();
+            messages.add(
+                    role(turn).equals("tool")
+                            ? new ChatMessage(
+                                    "tool",
+                                    content(turn),
+                                    calls,
+                                    "",
+                                    Slot.RESULT_ID.marker(turn),
+                                    Slot.RESULT_NAME.marker(turn))
+                            : new ChatMessage(role(turn), content(turn), calls));
+        }
+        ArrayNode offered = JsonNodeFactory.instance.arrayNode();
+        IntStream.range(0, tools).forEach(number -> offered.add(tool(number)));
+        return new ChatRequest(messages, tools == 0 ? null : offered, Map.of());
+    }
+
+    /** Replaces each JSON value of this sample in a template's output by its marker. */
+    String withMarkers(String output) {
+        String text = output;
+        for (int number = 0; number < tools; number++) {
+            text = replace(text, tool(number), Slot.TOOL.marker(number));
+            text = replace(text, tool(number).at("/function"), Slot.FUNCTION.marker(number));
+            text = replace(text, tool(number).at("/function/parameters"), Slot.PARAMETERS.marker(number));
+        }
+        for (int turn = 0; turn < turns.length(); turn++) {
+            for (int call = 0; call < calls(turn); call++) {
+                text = replace(text, arguments(call), Slot.ARGUMENTS.marker(call));
+            }
+            if (role(turn).equals("tool")) {
+                text = replace(text, JsonNodeFactory.instance.textNode(content(turn)), Slot.QUOTED_RESULT.marker(turn))
+                        .replace(content(turn), Slot.RESULT.marker(turn));
+            }
+        }
+        return text;
+    }
+
+    /** Whether a text holds a part of a sample that no marker stands for, such as a single argument. */
+    static boolean hasUnmarkedValue(String text) {
+        return MARKER.matcher(text).replaceAll("").contains(PREFIX);
+    }
+
+    /** Ignores white space, because Ollama can only write compact JSON. */
+    private static String replace(String text, JsonNode value, String marker) {
+        return text.replaceAll(
+                value.toString()
+                        .chars()
+                        .mapToObj(Character::toString)
+                        .map(Pattern::quote)
+                        .collect(Collectors.joining("\\s*")),
+                marker);
+    }
+
+    private static JsonNode arguments(int number) {
+        return JsonNodeFactory.instance.objectNode().put(PREFIX + "key", PREFIX + "value" + number);
+    }
+
+    private static JsonNode tool(int number) {
+        ObjectNode tool = JsonNodeFactory.instance.objectNode().put("type", "function");
+        ObjectNode parameters = tool.putObject("function")
+                .put("name", Slot.TOOL_NAME.marker(number))
+                .put("description", Slot.DESCRIPTION.marker(number))
+                .putObject("parameters")
+                .put("type", "object");
+        parameters
+                .putObject("properties")
+                .putObject(PREFIX + "key")
+                .put("type", "string")
+                .put("description", PREFIX + "text" + number);
+        parameters.putArray("required").add(PREFIX + "key");
+        return tool;
+    }
+}

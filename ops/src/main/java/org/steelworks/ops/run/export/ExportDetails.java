@@ -1,0 +1,102 @@
+package org.steelworks.ops.run.export;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+import org.steelworks.checkpoint.huggingface.AdaptedModel;
+import org.steelworks.checkpoint.huggingface.ModelCard;
+import org.steelworks.checkpoint.huggingface.ModelLicence;
+import org.steelworks.checkpoint.huggingface.PeftConfig;
+import org.steelworks.checkpoint.ledger.StepLedgerFile;
+import org.steelworks.checkpoint.ledger.StepLedgerReader;
+import org.steelworks.checkpoint.store.DirectoryStore;
+import org.steelworks.core.tensor.DType;
+import org.steelworks.eval.inference.ModelFolder;
+import org.steelworks.ops.run.files.FolderRecipe;
+import org.steelworks.ops.run.files.RunFolder;
+import org.steelworks.ops.run.files.RunLicence;
+
+/** The choices that every export makes in the same way. Blocks on the disk. */
+public final class ExportDetails {
+    /** What transformers saves of every tokenizer. */
+    public static final List<String> TOKENIZER_FILES = List.of("tokenizer.json", "tokenizer_config.json");
+    /** The same for a tokenizer in the older format. */
+    private static final List<String> OLDER = List.of("vocab.json", "merges.txt", "tokenizer_config.json");
+
+    public static final String UNKNOWN_LICENCE =
+            "the export states no licence, because that of the starting model was not found:"
+                    + " add it before you publish the model";
+
+    private ExportDetails() {}
+
+    /** The type of exported weights for a user's word; empty for an unknown word. */
+    public static Optional<DType> dtype(String word) {
+        return switch (word) {
+            case "float32" -> Optional.of(DType.F32);
+            case "bfloat16" -> Optional.of(DType.BF16);
+            default -> Optional.empty();
+        };
+    }
+
+    /** Whether a folder has a tokenizer that transformers can load. */
+    public static boolean hasTokenizer(Path folder) {
+        return holds(folder, TOKENIZER_FILES) || holds(folder, OLDER);
+    }
+
+    private static boolean holds(Path folder, List<String> files) {
+        return files.stream().allMatch(file -> Files.isRegularFile(folder.resolve(file)));
+    }
+
+    /**
+     * The licence that an export inherits. If it is unknown, the export states none and {@code notes} is told.
+     *
+     * @param path the folder that the model was opened from
+     */
+    public static ModelLicence licence(ModelFolder model, Path path, Consumer<String> notes) throws IOException {
+        Optional<ModelLicence> found;
+        // a run records its licence, but a PEFT folder and a checkpoint outside its run only lead to their base
+        if (model.source() instanceof AdaptedModel adapted
+                && (PeftConfig.isIn(path)
+                        || adapted.hasOtherBase()
+                        || FolderRecipe.recorded(RunFolder.of(path)).isEmpty())) {
+            ModelLicence adapter = ModelLicence.read(path);
+            found = RunLicence.find(adapted.base().folder(), model.spec(), false)
+                    .map(base -> base.withAdapter(adapter));
+        } else {
+            found = RunLicence.find(path, model.spec(), false);
+        }
+        if (found.isEmpty()) {
+            notes.accept(UNKNOWN_LICENCE);
+        }
+        return found.orElse(ModelLicence.NONE);
+    }
+
+    /**
+     * The model card.
+     *
+     * @param run the folder that the model was opened from; its ledger, if it has one, names the run's chapters
+     * @param scores folders that are searched for evaluation results of these weights
+     */
+    public static ModelCard card(String title, ModelLicence licence, ModelFolder model, Path run, List<Path> scores)
+            throws IOException {
+        List<String> origin = new ArrayList<>(List.of(model.origin()));
+        Path folder = model.huggingFace().isPresent() ? run : RunFolder.of(run);
+        if (Files.isRegularFile(folder.resolve(StepLedgerFile.FILE))) {
+            try (StepLedgerReader ledger = StepLedgerReader.open(new DirectoryStore(folder), "")) {
+                ledger.forks().stream()
+                        .map(fork -> "its run was " + fork.sentence())
+                        .forEach(origin::add);
+                ledger.replayChapters().stream()
+                        .skip(1)
+                        .map(chapter -> "chapter " + chapter.number() + " of its run began after step " + chapter.step()
+                                + ": " + chapter.differs())
+                        .forEach(origin::add);
+            }
+        }
+        return new ModelCard(title, origin, ModelScores.of(model, scores), licence);
+    }
+}

@@ -1,0 +1,190 @@
+package org.steelworks.ops.run.export;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.CharacterCodingException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import java.util.regex.Pattern;
+import org.steelworks.checkpoint.format.FormatException;
+import org.steelworks.checkpoint.gguf.GgufArchitecture;
+import org.steelworks.checkpoint.gguf.GgufExport;
+import org.steelworks.checkpoint.gguf.GgufType;
+import org.steelworks.checkpoint.gguf.GgufVocabulary;
+import org.steelworks.checkpoint.huggingface.ModelLicence;
+import org.steelworks.checkpoint.huggingface.ModelUsage;
+import org.steelworks.checkpoint.store.AtomicPublish;
+import org.steelworks.checkpoint.store.DirectoryStore;
+import org.steelworks.checkpoint.store.Store;
+import org.steelworks.core.spec.ModelSpec;
+import org.steelworks.eval.inference.ModelFolder;
+
+/**
+ * The result of a GGUF export: the file and the Ollama Modelfile beside it.
+ *
+ * @param notes what the user should know, a sentence each
+ */
+public record GgufFiles(Path file, Path modelfile, long bytes, List<String> notes) {
+
+    private static final String MODELFILE = "Modelfile";
+    /** A Modelfile has no escapes for these characters. */
+    private static final Pattern UNQUOTABLE = Pattern.compile("[\"\\p{C}\\p{Z}&&[^ ]]");
+
+    public GgufFiles {
+        notes = List.copyOf(notes);
+    }
+
+    /**
+     * Exports a model. All refusals, except that of a weight out of range, come before anything is written. Blocks on the
+     * disk.
+     *
+     * @param tokenizer its folder, or null if none was found
+     * @param target file to create; its name must be free
+     * @throws FormatException if llama.cpp cannot run the model or its tokenizer
+     */
+    public static GgufFiles export(
+            String title,
+            ModelLicence licence,
+            ModelFolder model,
+            Path tokenizer,
+            ModelUsage usage,
+            GgufType type,
+            Path target)
+            throws IOException {
+        ModelSpec spec = model.spec();
+        GgufArchitecture architecture = GgufArchitecture.of(spec);
+        if (tokenizer == null) {
+            throw new NoSuchFileException("a GGUF file needs a tokenizer, and none was found for " + model.name()
+                    + ": give one with --tokenizer");
+        }
+        Path file = target.toAbsolutePath().normalize();
+        requireFree(file);
+        String name = file.getFileName().toString();
+        if (UNQUOTABLE.matcher(name).find()) {
+            throw new FormatException("a Modelfile cannot name a file with a quotation mark or an invisible character:"
+                    + " choose another name for --out");
+        }
+        GgufTokenizer words = GgufTokenizer.read(tokenizer, spec, usage);
+        List<String> notes = new ArrayList<>(words.notes());
+        byte[] text = (modelfile(name, words, usage.generation()) + licenceCommands(licence, notes))
+                .getBytes(StandardCharsets.UTF_8);
+        Path modelfile = modelfilePath(file, text);
+
+        Store store = new DirectoryStore(file.getParent());
+        store.makeFolder("");
+        GgufExport.Report report = new GgufExport(title, licence, architecture, words.vocabulary(), type)
+                .write(model.source(), store, name);
+        new AtomicPublish(store).file("", modelfile.getFileName().toString(), text);
+        notes.addAll(notes(spec, words, report));
+        return new GgufFiles(file, modelfile, report.bytes(), notes);
+    }
+
+    /** The names that the Modelfile of a GGUF file may get. */
+    public static List<String> modelfileNames(String file) {
+        return List.of(MODELFILE, file + "." + MODELFILE);
+    }
+
+    /** An existing Modelfile may belong to another export or have the user's changes, so it is never replaced. */
+    private static Path modelfilePath(Path file, byte[] text) throws IOException {
+        List<Path> paths = modelfileNames(file.getFileName().toString()).stream()
+                .map(file::resolveSibling)
+                .toList();
+        for (Path path : paths) {
+            boolean same = Files.isRegularFile(path)
+                    && Files.size(path) == text.length
+                    && Arrays.equals(Files.readAllBytes(path), text);
+            if (!path.equals(file) && (same || !Files.exists(path))) {
+                return path;
+            }
+        }
+        throw taken(paths.get(paths.size() - 1));
+    }
+
+    private static void requireFree(Path file) throws FileAlreadyExistsException {
+        if (Files.exists(file)) {
+            throw taken(file);
+        }
+    }
+
+    private static FileAlreadyExistsException taken(Path file) {
+        return new FileAlreadyExistsException(file + ": already exists; give --out a new file name, or remove it");
+    }
+
+    private static String modelfile(String name, GgufTokenizer words, JsonNode generation) {
+        GgufVocabulary vocabulary = words.vocabulary();
+        StringBuilder text = new StringBuilder("FROM \"./" + name + "\"\n");
+        Optional<String> template =
+                vocabulary.chatTemplate() == null ? Optional.of("{{ .Prompt }}") : words.ollamaTemplate();
+        template.ifPresent(go -> text.append("TEMPLATE \"\"\"").append(go).append("\"\"\"\n"));
+        vocabulary.ends().stream()
+                .map(vocabulary.tokens()::get)
+                .filter(token -> token.kind() == GgufVocabulary.Kind.CONTROL)
+                .filter(token -> !UNQUOTABLE.matcher(token.text()).find())
+                .forEach(token ->
+                        text.append("PARAMETER stop \"").append(token.text()).append("\"\n"));
+        JsonNode settings = generation == null ? JsonNodeFactory.instance.objectNode() : generation;
+        if (settings.path("do_sample").asBoolean(true)) {
+            for (String key : List.of("temperature", "top_k", "top_p", "min_p")) {
+                if (settings.path(key).isNumber()) {
+                    text.append("PARAMETER " + key + " " + settings.get(key) + "\n");
+                }
+            }
+        } else {
+            text.append("PARAMETER temperature 0\n");
+        }
+        // Ollama's own default would change the answers of a model that was trained without a penalty
+        return text + "PARAMETER repeat_penalty "
+                + settings.path("repetition_penalty").asDouble(1) + "\n";
+    }
+
+    /** A Modelfile has no escapes: three quotation marks would end the text, and Ollama drops invisible characters. */
+    private static String licenceCommands(ModelLicence licence, List<String> notes) {
+        StringBuilder commands = new StringBuilder();
+        licence.files().forEach((name, bytes) -> {
+            try {
+                String text = StandardCharsets.UTF_8
+                        .newDecoder()
+                        .decode(ByteBuffer.wrap(bytes))
+                        .toString()
+                        .replaceAll("\\R", "\n")
+                        .replaceAll("[\\p{C}\\p{Z}&&[^\\n\\t]]", " ")
+                        .replace("\"\"\"", "'''");
+                commands.append("LICENSE \"\"\"\n").append(text.stripTrailing()).append("\n\"\"\"\n");
+            } catch (CharacterCodingException e) {
+                notes.add("the Modelfile leaves out " + name
+                        + ", which is not UTF-8 text: distribute that file with the model");
+            }
+        });
+        return commands.toString();
+    }
+
+    private static List<String> notes(ModelSpec spec, GgufTokenizer words, GgufExport.Report report) {
+        List<String> notes = new ArrayList<>();
+        GgufVocabulary vocabulary = words.vocabulary();
+        if (report.widened() > 0) {
+            notes.add("q8_0 needs rows whose length is a multiple of 32; matrices stored as f16 instead: "
+                    + report.widened());
+        }
+        if (spec.maxPositions() < spec.maxPositionEmbeddings()) {
+            notes.add("the file's context length is the sliding_window of " + spec.maxPositions()
+                    + " tokens, because llama.cpp does not apply the window");
+        }
+        if (!vocabulary.omittedEnds().isEmpty()) {
+            notes.add("GGUF stores three end tokens, so llama.cpp may not stop at the ids " + vocabulary.omittedEnds());
+        }
+        if (vocabulary.chatTemplate() != null && words.ollamaTemplate().isEmpty()) {
+            notes.add("the chat template could not be translated for Ollama: add a TEMPLATE to the Modelfile;"
+                    + " llama.cpp uses the template in the GGUF file");
+        }
+        return notes;
+    }
+}

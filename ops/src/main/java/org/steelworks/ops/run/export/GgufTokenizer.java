@@ -1,0 +1,174 @@
+package org.steelworks.ops.run.export;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.LocalDateTime;
+import java.time.ZoneId;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.IntStream;
+import org.steelworks.checkpoint.gguf.GgufSegmentation;
+import org.steelworks.checkpoint.gguf.GgufVocabulary;
+import org.steelworks.checkpoint.gguf.GgufVocabulary.Kind;
+import org.steelworks.checkpoint.gguf.GgufVocabulary.Token;
+import org.steelworks.checkpoint.huggingface.ModelUsage;
+import org.steelworks.core.spec.ExamplesSpec;
+import org.steelworks.core.spec.ModelSpec;
+import org.steelworks.data.finetune.example.TemplateRule;
+import org.steelworks.text.bpe.Vocabulary;
+import org.steelworks.text.chat.ChatTemplate;
+import org.steelworks.text.chat.OwnTemplate;
+import org.steelworks.text.chat.SpelledTokens;
+import org.steelworks.text.chat.template.value.UnknownConstruct;
+import org.steelworks.text.tokens.ChatTemplateText;
+import org.steelworks.text.tokens.Tokenizer;
+import org.steelworks.text.tokens.TokenizerDefinition;
+
+/**
+ * A tokenizer and its chat format in the forms that llama.cpp and Ollama read.
+ *
+ * @param ollamaTemplate empty if the model has no chat template, or if it cannot be translated
+ * @param notes where llama.cpp or Ollama will differ, a sentence each
+ */
+record GgufTokenizer(GgufVocabulary vocabulary, Optional<String> ollamaTemplate, List<String> notes) {
+
+    /**
+     * Reads a tokenizer's folder.
+     *
+     * @throws FormatException if llama.cpp cannot reproduce the tokenizer
+     */
+    static GgufTokenizer read(Path folder, ModelSpec spec, ModelUsage usage) throws IOException {
+        TokenizerDefinition definition = TokenizerDefinition.read(folder);
+        if (!definition.merges().isAllPairs()) {
+            throw PreTokenizerRule.refusal(folder, "its merges are not all pairs of tokens without spaces");
+        }
+        List<Token> tokens = tokens(definition, spec.vocabSize(), folder);
+        List<String> merges = IntStream.range(0, definition.merges().size())
+                .mapToObj(definition.merges()::text)
+                .toList();
+        List<String> notes = new ArrayList<>();
+        GgufSegmentation segmentation;
+        if (SentencePieceRule.applies(definition.frame())) {
+            SentencePieceRule rule = new SentencePieceRule(definition.frame(), folder, notes::add);
+            tokens = rule.classify(tokens);
+            segmentation = rule.segmentation(tokens, merges);
+        } else {
+            segmentation = new GgufSegmentation.ByteLevel(PreTokenizerRule.name(definition.frame(), folder), merges);
+        }
+        try (Tokenizer words = Tokenizer.open(folder)) {
+            int[] start = words.promptStart();
+            if (start.length > 1) {
+                throw PreTokenizerRule.refusal(folder, "it puts more than one token before a prompt");
+            }
+            Optional<ChatTemplateText> chat = chatTemplate(words, usage);
+            Optional<OwnTemplate> program = chat.flatMap(GgufTokenizer::program);
+            List<Integer> ends = ends(words, program, spec, usage);
+            int bos = start.length == 1 ? start[0] : namedBos(words, chat, spec, ends);
+            String addedBos = start.length == 1 ? tokens.get(bos).text() : "";
+            String jinja = chat.map(GgufTokenizer::forLlamaCpp).orElse(null);
+            Optional<String> ollama = program.flatMap(own ->
+                    OllamaTemplate.of(own, jinja, addedBos, LocalDateTime.now(ZoneId.systemDefault()), notes::add));
+            return new GgufTokenizer(
+                    new GgufVocabulary(segmentation, tokens, bos, start.length == 1, ends, jinja), ollama, notes);
+        }
+    }
+
+    /** One token for each row of the embedding. llama.cpp aborts if two have the same text. */
+    private static List<Token> tokens(TokenizerDefinition definition, int rows, Path folder) {
+        Map<Integer, Token> byId = new HashMap<>();
+        Vocabulary vocabulary = definition.vocabulary();
+        for (int number = 0; number < vocabulary.size(); number++) {
+            if (byId.put(vocabulary.idOf(number), new Token(vocabulary.text(number), Kind.NORMAL)) != null) {
+                throw PreTokenizerRule.refusal(folder, "two tokens have the id " + vocabulary.idOf(number));
+            }
+        }
+        for (JsonNode added : definition.frame().path("added_tokens")) {
+            Kind kind = added.path("special").asBoolean() ? Kind.CONTROL : Kind.USER_DEFINED;
+            byId.put(added.path("id").asInt(), new Token(added.path("content").asText(), kind));
+        }
+        Set<String> texts = new HashSet<>();
+        for (Token token : byId.values()) {
+            if (!texts.add(token.text())) {
+                throw PreTokenizerRule.refusal(folder, "the token '" + token.text() + "' has two ids");
+            }
+        }
+        List<Token> tokens = new ArrayList<>(rows);
+        for (int id = 0; id < rows; id++) {
+            tokens.add(byId.containsKey(id) ? byId.get(id) : filler(id, texts));
+        }
+        return tokens;
+    }
+
+    private static Token filler(int id, Set<String> taken) {
+        StringBuilder text = new StringBuilder("[PAD" + id + "]");
+        while (taken.contains(text.toString())) {
+            text.append('_');
+        }
+        return new Token(text.toString(), Kind.UNUSED);
+    }
+
+    /** The template that {@code steel generate --chat} uses. */
+    private static Optional<ChatTemplateText> chatTemplate(Tokenizer words, ModelUsage usage) throws IOException {
+        Optional<ChatTemplateText> own = words.chatTemplate();
+        if (usage.chat() != null) {
+            Map<String, String> names = own.map(ChatTemplateText::tokens).orElse(Map.of());
+            return Optional.of(
+                    new ChatTemplateText("the run's chat template", usage.chat().template(), names));
+        }
+        boolean chatMl = words.special().byText().keySet().containsAll(List.of(ChatTemplate.START, ChatTemplate.END));
+        return own.isEmpty() && chatMl ? TemplateRule.trained(ExamplesSpec.QWEN, null, own) : own;
+    }
+
+    /** llama.cpp gives every template a {@code bos_token}, also where the tokenizer names none. */
+    private static String forLlamaCpp(ChatTemplateText template) {
+        boolean unnamed =
+                template.text().contains("bos_token") && !template.tokens().containsKey("bos_token");
+        return (unnamed ? "{%- set bos_token = '' %}\n" : "") + template.text();
+    }
+
+    /** Empty if the template cannot run here. llama.cpp has its own interpreter, so the file still gets the template. */
+    private static Optional<OwnTemplate> program(ChatTemplateText template) {
+        try {
+            return Optional.of(OwnTemplate.of(template.text(), template.tokens()));
+        } catch (UnknownConstruct e) {
+            return Optional.empty();
+        }
+    }
+
+    /** The most important come first, because GGUF stores only three. */
+    private static List<Integer> ends(Tokenizer words, Optional<OwnTemplate> chat, ModelSpec spec, ModelUsage usage) {
+        Set<Integer> ends = new LinkedHashSet<>();
+        Map<String, Integer> special = words.special().byText();
+        words.special().eos().ifPresent(ends::add);
+        if (usage.chat() != null) {
+            ends.add(usage.chat().endId());
+        }
+        chat.map(template -> new SpelledTokens(special.keySet()).first(template.behindAnswer()))
+                .map(special::get)
+                .ifPresent(ends::add);
+        ends.add(spec.eosId());
+        if (usage.generation() != null) {
+            JsonNode listed = usage.generation().path("eos_token_id");
+            ends.add(listed.asInt(-1));
+            listed.forEach(id -> ends.add(id.asInt(-1)));
+        }
+        words.special().pad().ifPresent(ends::add);
+        return ends.stream().filter(id -> id >= 0 && id < spec.vocabSize()).toList();
+    }
+
+    /** The BOS token of a tokenizer that adds none. Without this key, llama.cpp would take the id 11. */
+    private static int namedBos(Tokenizer words, Optional<ChatTemplateText> chat, ModelSpec spec, List<Integer> ends) {
+        int fallback =
+                spec.bosId() >= 0 && spec.bosId() < spec.vocabSize() ? spec.bosId() : ends.isEmpty() ? -1 : ends.get(0);
+        return chat.map(template -> template.tokens().get("bos_token"))
+                .map(words.special().byText()::get)
+                .orElse(fallback);
+    }
+}

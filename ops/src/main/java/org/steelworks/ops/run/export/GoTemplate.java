@@ -1,0 +1,152 @@
+package org.steelworks.ops.run.export;
+
+import java.util.Arrays;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.function.ToIntFunction;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.steelworks.ops.run.export.ChatSample.Slot;
+
+/**
+ * A part of a template in Ollama's Go template language. It also computes what Ollama would write for a sample, so that a translation
+ * can be checked without Go.
+ */
+record GoTemplate(String source, Function<Place, String> output) {
+
+    /** Characters that could start an action or end a Modelfile's string, and those that Ollama's parser drops. */
+    private static final Pattern UNSAFE =
+            Pattern.compile("\\{(?=\\{|\\z|[\\p{C}\\p{Z}&&[^ \\n]]|\"\")|\"(?=\")|\\A\"\\z|[\\p{C}\\p{Z}&&[^ \\n]]");
+
+    static final GoTemplate EMPTY = text("");
+
+    static final Condition SYSTEM = new Condition("$.System", place -> place.sample.system());
+    static final Condition TOOLS = new Condition("$.Tools", place -> place.sample.tools() > 0);
+    static final Condition CONTENT =
+            new Condition(".Content", place -> !place.sample.content(place.turn).isEmpty());
+    /** Spelled with {@code $m}, so that Ollama does not mistake it for the condition in {@link #eachCall}. */
+    static final Condition CALLS = new Condition("$m.ToolCalls", place -> place.sample.calls(place.turn) > 0);
+
+    /** System messages do not count. */
+    static final Condition FIRST = new Condition("eq $previous \"none\"", place -> place.turn == 0);
+
+    static final Condition LAST =
+            new Condition("$last", place -> place.turn == place.sample.turns().length() - 1);
+    static final Condition FIRST_USER = new Condition(
+            "eq $i $firstUser", place -> place.turn == place.sample.turns().indexOf('u'));
+    static final Condition LAST_USER = new Condition(
+            "eq $i $lastUser", place -> place.turn == place.sample.turns().lastIndexOf('u'));
+    static final Condition AFTER_RESULT = new Condition(
+            "eq $previous \"tool\"", place -> place.sample.role(place.turn - 1).equals("tool"));
+    /** Fails in Go for the last message. */
+    static final Condition BEFORE_RESULT = new Condition(
+            "eq (index (slice $.Messages $i) 1).Role \"tool\"",
+            place -> place.sample.role(place.turn + 1).equals("tool"));
+
+    /** @param item the index of the innermost loop */
+    record Place(ChatSample sample, int turn, int item) {}
+
+    record Condition(String source, Predicate<Place> holds) {
+        GoTemplate choose(GoTemplate yes, GoTemplate no) {
+            if (yes.source.equals(no.source)) {
+                return yes;
+            }
+            return new GoTemplate(
+                    "{{ if " + source + " }}" + yes.source + (no.source.isEmpty() ? "" : "{{ else }}" + no.source)
+                            + "{{ end }}",
+                    place -> (holds.test(place) ? yes : no).output.apply(place));
+        }
+    }
+
+    static GoTemplate forRole(String role, GoTemplate body) {
+        return new Condition(
+                        "eq .Role \"" + role + "\"",
+                        place -> place.sample.role(place.turn).equals(role))
+                .choose(body, EMPTY);
+    }
+
+    /** Fixed text, in which each marker stands for its value. */
+    static GoTemplate text(String text) {
+        StringBuilder source = new StringBuilder();
+        Matcher marker = ChatSample.MARKER.matcher(text);
+        int end = 0;
+        while (marker.find()) {
+            source.append(literal(text.substring(end, marker.start())))
+                    .append("{{ " + Slot.of(marker.group(1)).expression + " }}");
+            end = marker.end();
+        }
+        return new GoTemplate(
+                source + literal(text.substring(end)),
+                place -> ChatSample.MARKER.matcher(text).replaceAll(found -> {
+                    Slot slot = Slot.of(found.group(1));
+                    return slot.marker(slot == Slot.SYSTEM ? 0 : place.item);
+                }));
+    }
+
+    static GoTemplate join(GoTemplate... parts) {
+        return new GoTemplate(
+                Arrays.stream(parts).map(GoTemplate::source).collect(Collectors.joining()),
+                place -> Arrays.stream(parts)
+                        .map(part -> part.output.apply(place))
+                        .collect(Collectors.joining()));
+    }
+
+    static GoTemplate eachTool(String tool, String separator) {
+        return each("$.Tools", place -> place.sample.tools(), tool, separator);
+    }
+
+    /** Ollama recognizes a generated call by the text that follows {@code if .ToolCalls}, up to the first brace. */
+    static GoTemplate eachCall(String opening, String call, String separator) {
+        return new Condition(".ToolCalls", CALLS.holds)
+                .choose(
+                        join(
+                                text(opening),
+                                each(".ToolCalls", place -> place.sample.calls(place.turn), call, separator)),
+                        EMPTY);
+    }
+
+    private static GoTemplate each(String list, ToIntFunction<Place> size, String item, String separator) {
+        GoTemplate body = join(new Condition("$j", place -> place.item > 0).choose(text(separator), EMPTY), text(item));
+        return new GoTemplate(
+                "{{ range $j, $_ := " + list + " }}" + body.source + "{{ end }}",
+                place -> IntStream.range(0, size.applyAsInt(place))
+                        .mapToObj(index -> body.output.apply(new Place(place.sample, place.turn, index)))
+                        .collect(Collectors.joining()));
+    }
+
+    /** The loop over the messages, with the variables that its body uses. */
+    static GoTemplate eachMessage(GoTemplate body) {
+        boolean users = body.source.contains(FIRST_USER.source) || body.source.contains(LAST_USER.source);
+        boolean previous = body.source.contains(AFTER_RESULT.source) || body.source.contains(FIRST.source);
+        String findUsers =
+                "{{ $firstUser := -1 }}{{ $lastUser := -1 }}{{ range $i, $m := .Messages }}{{ if eq .Role \"user\" }}"
+                        + "{{ if lt $firstUser 0 }}{{ $firstUser = $i }}{{ end }}{{ $lastUser = $i }}{{ end }}{{ end }}";
+        String source = (users ? findUsers : "")
+                + (previous ? "{{ $previous := \"none\" }}" : "")
+                + "{{ range $i, $m := .Messages }}{{ $last := eq (len (slice $.Messages $i)) 1 }}"
+                + body.source
+                + (previous ? "{{ if ne .Role \"system\" }}{{ $previous = .Role }}{{ end }}" : "")
+                + "{{ end }}";
+        return new GoTemplate(
+                source, place -> IntStream.range(0, place.sample.turns().length())
+                        .mapToObj(turn -> body.output.apply(new Place(place.sample, turn, turn)))
+                        .collect(Collectors.joining()));
+    }
+
+    /** A condition on the request for use outside all loops, where {@code $} is not needed. */
+    static Condition atTop(Condition condition) {
+        return new Condition(condition.source.substring(1), condition.holds);
+    }
+
+    String render(ChatSample sample) {
+        return output.apply(new Place(sample, 0, 0));
+    }
+
+    private static String literal(String text) {
+        return UNSAFE.matcher(text)
+                .replaceAll(found -> Matcher.quoteReplacement(
+                        "{{ \"\\U%08x\" }}".formatted(found.group().codePointAt(0))));
+    }
+}

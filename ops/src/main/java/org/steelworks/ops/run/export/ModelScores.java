@@ -1,0 +1,138 @@
+package org.steelworks.ops.run.export;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import java.io.IOException;
+import java.nio.file.FileVisitResult;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.SimpleFileVisitor;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.EnumSet;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.steelworks.checkpoint.huggingface.AdaptedModel;
+import org.steelworks.checkpoint.huggingface.ModelCard;
+import org.steelworks.checkpoint.huggingface.WeightSource;
+import org.steelworks.core.digest.Digest128;
+import org.steelworks.core.model.ParameterTable;
+import org.steelworks.eval.inference.ModelFolder;
+
+/**
+ * Scores of a model's weights, out of the result files that {@code steel eval} wrote; of each task those of the newest file.
+ * Which weights a file is about, their digest in it says.
+ */
+final class ModelScores {
+    private static final ObjectMapper JSON = new ObjectMapper();
+    /** Results lie in OUT/MODEL: so deep below a folder beside OUT. */
+    private static final int DEPTH = 3;
+
+    private static final int MOST_ENTRIES = 50_000;
+    private static final String METRIC = ",none";
+    private static final String ERROR = "_stderr";
+
+    private ModelScores() {}
+
+    /** Those in result files in and below the given folders. Reads all weights where there are such files. */
+    static List<ModelCard.Score> of(ModelFolder model, List<Path> folders) throws IOException {
+        Set<Path> files = new HashSet<>();
+        for (Path folder : folders) {
+            files.addAll(files(folder));
+        }
+        List<JsonNode> results = new ArrayList<>();
+        List<String> digests = null;
+        for (Path file : files) {
+            JsonNode read = read(file);
+            String arguments = read.path("config").path("model_args").asText();
+            if (arguments.contains("weights_digest=")) {
+                digests = digests == null ? digests(model) : digests;
+                if (!Collections.disjoint(List.of(arguments.split(",")), digests)) {
+                    results.add(read);
+                }
+            }
+        }
+        results.sort(Comparator.comparingDouble(result -> result.path("date").asDouble()));
+        Map<String, List<ModelCard.Score>> newest = new LinkedHashMap<>();
+        results.forEach(result -> newest.putAll(scores(result)));
+        return newest.values().stream().flatMap(List::stream).toList();
+    }
+
+    /** As an evaluation names the weights: all of them, or an adapter with its base where the CPU decoder keeps these apart. */
+    private static List<String> digests(ModelFolder model) throws IOException {
+        List<Digest128> digests =
+                new ArrayList<>(List.of(WeightSource.digest(ParameterTable.of(model.spec()), model.source())));
+        if (model.source() instanceof AdaptedModel adapted) {
+            digests.add(adapted.digest(adapted.base().digest()));
+        }
+        return digests.stream().map(digest -> "weights_digest=" + digest.hex()).toList();
+    }
+
+    /** By task; of a task with subjects the whole and its groups. */
+    private static Map<String, List<ModelCard.Score>> scores(JsonNode result) {
+        Map<String, List<ModelCard.Score>> scores = new LinkedHashMap<>();
+        Set<String> subjects = new HashSet<>();
+        result.path("group_subtasks").forEach(group -> group.forEach(name -> subjects.add(name.asText())));
+        String limit = result.path("config").path("limit").asText("null");
+        String part = limit.equals("null") ? "" : " (first " + limit + " samples)";
+        result.path("results").fields().forEachRemaining(task -> {
+            boolean whole = result.path("groups").has(task.getKey()) || !subjects.contains(task.getKey());
+            List<ModelCard.Score> metrics = new ArrayList<>();
+            task.getValue().fields().forEachRemaining(metric -> {
+                String name = metric.getKey();
+                if (name.endsWith(METRIC)
+                        && !name.contains(ERROR)
+                        && metric.getValue().isNumber()) {
+                    metrics.add(new ModelCard.Score(
+                            task.getKey() + part,
+                            name.substring(0, name.length() - METRIC.length()),
+                            metric.getValue().asDouble()));
+                }
+            });
+            if (whole && !metrics.isEmpty()) {
+                scores.put(task.getKey(), metrics);
+            }
+        });
+        return scores;
+    }
+
+    private static JsonNode read(Path file) throws IOException {
+        try {
+            return JSON.readTree(file.toFile());
+        } catch (JsonProcessingException e) {
+            // somebody else's file of that name
+            return JSON.nullNode();
+        }
+    }
+
+    private static List<Path> files(Path root) throws IOException {
+        List<Path> found = new ArrayList<>();
+        if (!Files.isDirectory(root)) {
+            return found;
+        }
+        Files.walkFileTree(root, EnumSet.noneOf(java.nio.file.FileVisitOption.class), DEPTH, new SimpleFileVisitor<>() {
+            private int entries;
+
+            @Override
+            public FileVisitResult visitFile(Path file, BasicFileAttributes attributes) {
+                String name = file.getFileName().toString();
+                if (attributes.isRegularFile() && name.startsWith("results_") && name.endsWith(".json")) {
+                    found.add(file.toAbsolutePath().normalize());
+                }
+                return ++entries < MOST_ENTRIES ? FileVisitResult.CONTINUE : FileVisitResult.TERMINATE;
+            }
+
+            @Override
+            public FileVisitResult visitFileFailed(Path file, IOException failure) {
+                return FileVisitResult.CONTINUE;
+            }
+        });
+        return found;
+    }
+}

@@ -1,0 +1,113 @@
+package org.steelworks.ops.run.export;
+
+import java.util.List;
+import java.util.Set;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
+import org.steelworks.ops.run.export.ChatSample.Slot;
+
+/** A template's output for a {@link ChatSample}, which is cut at its markers. */
+record SampleText(String text) {
+
+    /** A cut never divides a marker, or text that looks like a special token. */
+    private static final Pattern UNIT = Pattern.compile("(?s)<[^<>\\s]+>|\\[/?[A-Z_]+]|" + ChatSample.MARKER + "|.");
+
+    private static final Set<Slot> TOOL_SLOTS =
+            Set.of(Slot.TOOL, Slot.FUNCTION, Slot.TOOL_NAME, Slot.DESCRIPTION, Slot.PARAMETERS);
+
+    /** The output does not have the structure that the translation needs. */
+    static final class Mismatch extends RuntimeException {
+        private static final long serialVersionUID = 1;
+    }
+
+    /** One message, call or tool in the output, from its first marker to its last. */
+    record Item(String output, int start, int end) {
+        String text() {
+            return output.substring(start, end);
+        }
+
+        String before() {
+            return output.substring(0, start);
+        }
+
+        String after() {
+            return output.substring(end);
+        }
+
+        String until(Item next) {
+            require(end <= next.start);
+            return output.substring(end, next.start);
+        }
+    }
+
+    Item user(int turn) {
+        return item(Set.of(Slot.USER), turn);
+    }
+
+    Item answer(int turn) {
+        return item(Set.of(Slot.ANSWER), turn);
+    }
+
+    Item result(int turn) {
+        return item(Set.of(Slot.RESULT, Slot.QUOTED_RESULT, Slot.RESULT_ID, Slot.RESULT_NAME), turn);
+    }
+
+    Item call(int number) {
+        return item(Set.of(Slot.CALL_NAME, Slot.CALL_ID, Slot.ARGUMENTS), number);
+    }
+
+    Item tool(int number) {
+        return item(TOOL_SLOTS, number);
+    }
+
+    boolean hasTools() {
+        return TOOL_SLOTS.stream().anyMatch(slot -> text.contains(slot.marker(0)));
+    }
+
+    private Item item(Set<Slot> slots, int number) {
+        List<MatchResult> markers = ChatSample.MARKER
+                .matcher(text)
+                .results()
+                .filter(marker ->
+                        slots.contains(Slot.of(marker.group(1))) && Integer.parseInt(marker.group(2)) == number)
+                .toList();
+        require(!markers.isEmpty());
+        return new Item(
+                text, markers.get(0).start(), markers.get(markers.size() - 1).end());
+    }
+
+    static String commonPrefix(String one, String other) {
+        int end = UNIT.matcher(one)
+                .results()
+                .takeWhile(unit -> other.startsWith(unit.group(), unit.start()))
+                .mapToInt(MatchResult::end)
+                .max()
+                .orElse(0);
+        return one.substring(0, end);
+    }
+
+    static String commonSuffix(String one, String other) {
+        return UNIT.matcher(one)
+                .results()
+                .map(unit -> one.substring(unit.start()))
+                .filter(other::endsWith)
+                .findFirst()
+                .orElse("");
+    }
+
+    static String withoutPrefix(String text, String prefix) {
+        require(text.startsWith(prefix));
+        return text.substring(prefix.length());
+    }
+
+    static String withoutSuffix(String text, String suffix) {
+        require(text.endsWith(suffix));
+        return text.substring(0, text.length() - suffix.length());
+    }
+
+    static void require(boolean fits) {
+        if (!fits) {
+            throw new Mismatch();
+        }
+    }
+}

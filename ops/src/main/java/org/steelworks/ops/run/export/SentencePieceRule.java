@@ -1,0 +1,152 @@
+package org.steelworks.ops.run.export;
+
+import static org.steelworks.ops.run.export.PreTokenizerRule.steps;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.steelworks.checkpoint.gguf.GgufSegmentation;
+import org.steelworks.checkpoint.gguf.GgufVocabulary.Kind;
+import org.steelworks.checkpoint.gguf.GgufVocabulary.Token;
+
+/**
+ * Converts the {@code tokenizer.json} form of a SentencePiece BPE tokenizer into the form that llama.cpp reads.
+ *
+ * @param folder for messages
+ * @param notes receives a sentence for each case in which llama.cpp gives other ids
+ */
+record SentencePieceRule(JsonNode definition, Path folder, Consumer<String> notes) {
+
+    private static final String SPACE = "▁";
+    private static final Set<String> BYTES =
+            IntStream.range(0, 256).mapToObj("<0x%02X>"::formatted).collect(Collectors.toUnmodifiableSet());
+
+    /** Whether a tokenizer writes spaces as SentencePiece does. */
+    static boolean applies(JsonNode definition) {
+        return steps(definition.path("normalizer"), "normalizers").stream().anyMatch(SentencePieceRule::replacesSpaces)
+                || steps(definition.path("pre_tokenizer"), "pretokenizers").stream()
+                        .anyMatch(SentencePieceRule::isMetaspace);
+    }
+
+    /** The tokens with the kinds that only SentencePiece has. */
+    List<Token> classify(List<Token> tokens) {
+        String unknown = definition.at("/model/unk_token").textValue();
+        return tokens.stream()
+                .map(token -> BYTES.contains(token.text()) ? new Token(token.text(), Kind.BYTE) : token)
+                .map(token -> token.text().equals(unknown) ? new Token(unknown, Kind.UNKNOWN) : token)
+                .toList();
+    }
+
+    /**
+     * The scores and the treatment of spaces.
+     *
+     * @param tokens the result of {@link #classify}
+     * @throws FormatException if llama.cpp cannot reproduce the tokenizer
+     */
+    GgufSegmentation segmentation(List<Token> tokens, List<String> merges) {
+        PreTokenizerRule.requirePlainBpe(definition, folder);
+        require(
+                definition.at("/model/byte_fallback").asBoolean()
+                        && tokens.stream()
+                                        .filter(token -> token.kind() == Kind.BYTE)
+                                        .count()
+                                == BYTES.size(),
+                "llama.cpp needs byte_fallback and the tokens <0x00> to <0xFF> in a SentencePiece tokenizer");
+        require(!definition.at("/model/ignore_merges").asBoolean(), "llama.cpp has no ignore_merges for SentencePiece");
+        Set<String> pieces = tokens.stream()
+                .filter(token -> token.kind() == Kind.NORMAL)
+                .map(Token::text)
+                .collect(Collectors.toSet());
+        noteUnlistedPairs(pieces, new HashSet<>(merges));
+        boolean prepends = normalizerPrepends();
+        boolean metaspacePrepends = metaspacePrepends(pieces);
+        return new GgufSegmentation.SentencePiece(scores(tokens, merges), prepends || metaspacePrepends);
+    }
+
+    /** transformers sorts the merges by the scores of their results, so the ranks give back the order of the scores. */
+    private static List<Float> scores(List<Token> tokens, List<String> merges) {
+        Map<String, Integer> ranks = new HashMap<>();
+        merges.forEach(pair -> ranks.putIfAbsent(pair.replace(" ", ""), ranks.size()));
+        return tokens.stream()
+                .map(token -> (float) -ranks.getOrDefault(token.text(), ranks.size()))
+                .toList();
+    }
+
+    private void noteUnlistedPairs(Set<String> pieces, Set<String> merges) {
+        long unlisted = pieces.stream()
+                .filter(piece -> IntStream.range(1, piece.length()).anyMatch(at -> {
+                    String left = piece.substring(0, at);
+                    String right = piece.substring(at);
+                    return pieces.contains(left) && pieces.contains(right) && !merges.contains(left + " " + right);
+                }))
+                .count();
+        if (unlisted > 0) {
+            notes.accept("llama.cpp joins any two pieces that form a token, so it may split some words differently;"
+                    + " tokens with a pair that the tokenizer's merges do not list: " + unlisted);
+        }
+    }
+
+    private boolean normalizerPrepends() {
+        boolean prepends = false;
+        for (JsonNode step : steps(definition.path("normalizer"), "normalizers")) {
+            if (!prepends && is(step, "type", "Prepend") && is(step, "prepend", SPACE)) {
+                prepends = true;
+            } else {
+                require(
+                        replacesSpaces(step),
+                        "llama.cpp does not apply its normalizer "
+                                + step.path("type").asText());
+            }
+        }
+        if (prepends
+                && definition.path("added_tokens").findValues("normalized").stream()
+                        .anyMatch(JsonNode::asBoolean)) {
+            notes.accept(
+                    "GGUF cannot store the setting normalized of added tokens, so llama.cpp gives other ids next to them");
+        }
+        return prepends;
+    }
+
+    private boolean metaspacePrepends(Set<String> pieces) {
+        boolean prepends = false;
+        for (JsonNode step : steps(definition.path("pre_tokenizer"), "pretokenizers")) {
+            require(isMetaspace(step), "llama.cpp does not have its pre_tokenizer step " + step);
+            require(
+                    !step.path("split").asBoolean(true)
+                            || pieces.stream().noneMatch(piece -> piece.lastIndexOf(SPACE) > 0),
+                    "its Metaspace step splits text at spaces, and llama.cpp would join pieces across them");
+            if (step.path("add_prefix_space").asBoolean(true) && !is(step, "prepend_scheme", "never")) {
+                prepends = true;
+                notes.accept("unlike this tokenizer, llama.cpp adds a space before a text that already starts with one"
+                        + (is(step, "prepend_scheme", "first") ? ", and after each special token" : "")
+                        + "; send token ids to llama.cpp if a prompt must be exact");
+            }
+        }
+        return prepends;
+    }
+
+    private static boolean replacesSpaces(JsonNode step) {
+        return is(step, "type", "Replace") && is(step.path("pattern"), "String", " ") && is(step, "content", SPACE);
+    }
+
+    private static boolean isMetaspace(JsonNode step) {
+        return is(step, "type", "Metaspace") && is(step, "replacement", SPACE);
+    }
+
+    private static boolean is(JsonNode step, String key, String value) {
+        return step.path(key).asText().equals(value);
+    }
+
+    private void require(boolean supported, String reason) {
+        if (!supported) {
+            throw PreTokenizerRule.refusal(folder, reason);
+        }
+    }
+}

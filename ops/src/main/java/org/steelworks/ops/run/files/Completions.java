@@ -1,0 +1,78 @@
+package org.steelworks.ops.run.files;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableSet;
+import java.util.TreeMap;
+
+/**
+ * Answers that a run's model wrote in one step, as its files have them.
+ *
+ * @param step they are of; 0 where the run has none
+ * @param counts answers by verdict
+ * @param shown some of those that were asked for, in order
+ */
+public record Completions(long step, Map<String, Integer> counts, List<Answer> shown) {
+    private static final ObjectMapper JSON = new ObjectMapper();
+
+    /** One answer. */
+    public record Answer(
+            long sample, String prompt, String text, String verdict, double reward, double advantage, int tokens) {}
+
+    public Completions {
+        counts = Map.copyOf(counts);
+        shown = List.copyOf(shown);
+    }
+
+    /** Answers of a run that wrote none. */
+    public static final Completions NONE = new Completions(0, Map.of(), List.of());
+
+    /**
+     * Reads a step; blocks on the disk.
+     *
+     * @param wanted step; the newest one before it that has a file, or the newest of all for 0
+     * @param verdict of the answers to show, or empty for all
+     * @param most answers to show
+     */
+    public static Completions read(Path dir, long wanted, String verdict, int most) throws IOException {
+        NavigableSet<Long> steps = CompletionFiles.steps(dir).navigableKeySet();
+        Long step = wanted == 0 ? (steps.isEmpty() ? null : steps.last()) : steps.floor(wanted);
+        if (step == null) {
+            return NONE;
+        }
+        Map<String, Integer> counts = new TreeMap<>();
+        List<Answer> shown = new ArrayList<>();
+        try (BufferedReader lines = Files.newBufferedReader(dir.resolve(CompletionFiles.name(step)))) {
+            for (String line = lines.readLine(); line != null; line = lines.readLine()) {
+                Answer answer = answer(JSON.readTree(line));
+                counts.merge(answer.verdict, 1, Integer::sum);
+                if (shown.size() < most && (verdict.isEmpty() || verdict.equals(answer.verdict))) {
+                    shown.add(answer);
+                }
+            }
+        } catch (JsonProcessingException e) {
+            throw new IOException(
+                    dir.resolve(CompletionFiles.name(step)) + " is damaged: " + e.getOriginalMessage(), e);
+        }
+        return new Completions(step, counts, shown);
+    }
+
+    private static Answer answer(JsonNode line) {
+        return new Answer(
+                line.path("sample").asLong(),
+                line.path("prompt").asText(),
+                line.path("completion").asText(),
+                line.path("verdict").asText(),
+                line.path("reward").asDouble(),
+                line.path("advantage").asDouble(),
+                line.path("tokens").asInt());
+    }
+}

@@ -1,0 +1,155 @@
+package org.steelworks.ops.run.files;
+
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.channels.FileLock;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+
+/**
+ * Sole right to write into a run's folder: a file that is locked while it is used and holds the newest fencing number,
+ * so that a coordinator that was replaced while it was cut off writes nothing any more. While a process has the lock it opens the
+ * file nowhere else: the system gives all of a process's locks on a file up as soon as it closes any of its descriptors.
+ */
+public final class FolderLock implements Closeable {
+    /** The file, in the run's folder. */
+    public static final String FILE = "run.lock";
+
+    private static final long TRY_AGAIN_NS = TimeUnit.MILLISECONDS.toNanos(50);
+    private static final int FENCE_BYTES = 64;
+    /** Files that this process has locked or tries to. */
+    private static final Set<Path> OURS = ConcurrentHashMap.newKeySet();
+
+    private final FileChannel channel;
+    private final FileLock lock;
+    private final Path file;
+    private final long fence;
+
+    private FolderLock(FileChannel channel, FileLock lock, Path file, long fence) {
+        this.channel = channel;
+        this.lock = lock;
+        this.file = file;
+        this.fence = fence;
+    }
+
+    /**
+     * Takes the folder, waiting for an owner that is about to close.
+     *
+     * @throws IOException where another owner keeps it, or a newer one had it
+     */
+    static FolderLock take(Path dir, long fence, long waitNs) throws IOException {
+        String refusal =
+                dir.resolve(FILE) + " is locked: another coordinator is using this folder. Stop it first, or give the"
+                        + " run another folder";
+        FolderLock taken = open(dir, fence, waitNs, refusal);
+        try {
+            taken.check();
+            taken.channel.write(ByteBuffer.wrap(String.format("%020d%n", fence).getBytes(StandardCharsets.UTF_8)), 0);
+            taken.channel.force(true);
+            return taken;
+        } catch (IOException | RuntimeException e) {
+            taken.close();
+            throw e;
+        }
+    }
+
+    /**
+     * Takes the folder of a run that is not running, for one change by whoever no scheduler sent: the fencing number stays.
+     *
+     * @throws IOException where a coordinator works in it
+     */
+    public static FolderLock borrow(Path dir) throws IOException {
+        return borrow(dir, 0);
+    }
+
+    /** The same, waiting so long for an owner that has it for a moment. */
+    public static FolderLock borrow(Path dir, long waitNs) throws IOException {
+        String refusal =
+                dir + " has a run that is active or starting: use its cluster (steel data add ID, steel data mix"
+                        + " ID), or stop it first";
+        return open(dir, Long.MAX_VALUE, waitNs, refusal);
+    }
+
+    /** Folders that this process has taken, or is about to. */
+    public static List<Path> held() {
+        return OURS.stream().map(Path::getParent).toList();
+    }
+
+    /** Whether a live process, this one included, has the folder. Needs no right to write. */
+    public static boolean isTaken(Path dir) throws IOException {
+        Path file = dir.toRealPath().resolve(FILE);
+        if (!Files.exists(file)) {
+            return false;
+        }
+        if (!OURS.add(file)) {
+            return true;
+        }
+        try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ)) {
+            return channel.tryLock(0, Long.MAX_VALUE, true) == null;
+        } finally {
+            OURS.remove(file);
+        }
+    }
+
+    private static FolderLock open(Path dir, long fence, long waitNs, String refusal) throws IOException {
+        long deadline = System.nanoTime() + waitNs;
+        Path file = dir.toRealPath().resolve(FILE);
+        while (!OURS.add(file)) {
+            pause(deadline, refusal);
+        }
+        FileChannel channel = null;
+        try {
+            channel = FileChannel.open(
+                    file, StandardOpenOption.CREATE, StandardOpenOption.READ, StandardOpenOption.WRITE);
+            FileLock lock = channel.tryLock();
+            while (lock == null) {
+                pause(deadline, refusal);
+                lock = channel.tryLock();
+            }
+            return new FolderLock(channel, lock, file, fence);
+        } catch (IOException | RuntimeException e) {
+            if (channel != null) {
+                channel.close();
+            }
+            OURS.remove(file);
+            throw e;
+        }
+    }
+
+    private static void pause(long deadline, String refusal) throws IOException {
+        if (System.nanoTime() - deadline >= 0) {
+            throw new IOException(refusal);
+        }
+        LockSupport.parkNanos(TRY_AGAIN_NS);
+    }
+
+    /** Fails where a newer scheduler's coordinator took the folder: on file systems whose locks do not reach it. */
+    void check() throws IOException {
+        ByteBuffer bytes = ByteBuffer.allocate(FENCE_BYTES);
+        int read = channel.read(bytes, 0);
+        String text = new String(bytes.array(), 0, Math.max(0, read), StandardCharsets.UTF_8).strip();
+        long newest = text.isEmpty() ? 0 : Long.parseLong(text);
+        if (newest > fence) {
+            throw new IOException(file + " has fencing number " + newest + ", this coordinator has " + fence
+                    + ": a newer one owns the run");
+        }
+    }
+
+    @Override
+    public void close() throws IOException {
+        try (channel) {
+            lock.release();
+        } finally {
+            OURS.remove(file);
+        }
+    }
+}

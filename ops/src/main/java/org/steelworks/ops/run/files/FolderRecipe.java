@@ -1,0 +1,169 @@
+package org.steelworks.ops.run.files;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.steelworks.checkpoint.catalog.CheckpointCatalog;
+import org.steelworks.checkpoint.format.CheckpointFacts;
+import org.steelworks.checkpoint.ledger.StepLedgerReader;
+import org.steelworks.checkpoint.store.AtomicPublish;
+import org.steelworks.checkpoint.store.DirectoryStore;
+import org.steelworks.core.recipe.FixedRecipeKeys;
+import org.steelworks.core.recipe.Recipe;
+import org.steelworks.core.recipe.RecipeException;
+import org.steelworks.core.recipe.RecipeReader;
+import org.steelworks.core.recipe.TemplateDefault;
+import org.steelworks.core.recipe.WeightDefault;
+
+/** Which recipe the files in a run's folder are of. Only reads; blocks on the disk. */
+public final class FolderRecipe {
+    private static final Pattern DIGEST = Pattern.compile("# recipe digest (\\S+).*");
+
+    private FolderRecipe() {}
+
+    /** The text of {@code recipe.resolved.yaml}: the digest in its first line, then every key. */
+    static byte[] text(RunFolder folder) {
+        String head = "# recipe digest " + folder.recipeDigest() + " of model, data and training settings\n";
+        return (head + folder.resolvedRecipe()).getBytes(StandardCharsets.UTF_8);
+    }
+
+    /**
+     * Refuses a folder that holds steps or checkpoints of another recipe than the run's.
+     *
+     * @throws IOException that says why and what to do
+     */
+    public static void requireSame(RunFolder folder, RecipeReader recipes) throws IOException {
+        String recorded = recorded(folder.dir());
+        long steps = steps(folder.dir());
+        String digest = digestIn(steps > 0 ? recorded : "");
+        if (digest == null) {
+            digest = newest(folder.checkpoints())
+                    .map(CheckpointFacts::recipeDigest)
+                    .orElse(null);
+        }
+        FolderRule.Found found = new FolderRule.Found(
+                folder.dir().toString(),
+                folder.checkpoints().toString(),
+                steps,
+                checkpoints(folder.checkpoints(), steps),
+                digest);
+        String refusal = FolderRule.refusal(
+                found, folder.recipeDigest(), differences(folder.dir(), recorded, folder.resolvedRecipe(), recipes));
+        if (refusal != null) {
+            throw new IOException(refusal);
+        }
+    }
+
+    /**
+     * The same from the settings alone, before anything of the run is opened.
+     *
+     * @param resolved text of the run's resolved recipe
+     * @return why the run may not work in the folder and what to do, or null
+     */
+    public static String refusal(Path dir, String resolved, RecipeReader recipes) throws IOException {
+        return refusal(dir, recorded(dir), resolved, recipes);
+    }
+
+    /** The same where the run's newest chapter may have other threads than its recorded recipe. */
+    public static String refusal(Path dir, RunThreads present, String resolved, RecipeReader recipes)
+            throws IOException {
+        String recorded = recorded(dir);
+        return refusal(dir, present == null ? recorded : RunThreads.in(recorded, present.present()), resolved, recipes);
+    }
+
+    private static String refusal(Path dir, String recorded, String resolved, RecipeReader recipes) throws IOException {
+        long steps = steps(dir);
+        FolderRule.Found found = new FolderRule.Found(
+                dir.toString(),
+                dir.resolve("checkpoints").toString(),
+                steps,
+                checkpoints(dir.resolve("checkpoints"), steps),
+                null);
+        return FolderRule.refusal(found, null, differences(dir, recorded, resolved, recipes));
+    }
+
+    /** The recipe for the run in a folder, if there is one: without {@code data.template} or weights, it takes the run's. */
+    public static Recipe resuming(Recipe recipe, Path dir, RecipeReader recipes) throws IOException {
+        String recorded = TemplateDefault.applies(recipe) || WeightDefault.applies(recipe) ? recorded(dir) : "";
+        if (recorded.isEmpty()) {
+            return recipe;
+        }
+        try {
+            FixedRecipeKeys run = recipes.fixedKeys(recorded, RunFolder.RECIPE, dir);
+            return WeightDefault.ofRun(TemplateDefault.ofRun(recipe, run), run);
+        } catch (RecipeException e) {
+            // the comparison with the recorded recipe reports this
+            return recipe;
+        }
+    }
+
+    /** The digest in the first line of a folder's recipe; null before the run has started. */
+    public static String digest(Path dir) throws IOException {
+        return digestIn(recorded(dir));
+    }
+
+    /** The text of a folder's recipe; empty where it has none. */
+    public static String recorded(Path dir) throws IOException {
+        Path file = dir.resolve(RunFolder.RECIPE);
+        return Files.isRegularFile(file) ? Files.readString(file) : "";
+    }
+
+    /** How many there are. Incomplete ones alone do not bind a folder to a recipe. */
+    private static int checkpoints(Path dir, long steps) throws IOException {
+        return Files.isDirectory(dir) && (steps > 0 || newest(dir).isPresent())
+                ? new CheckpointCatalog(new DirectoryStore(dir))
+                        .publishedSteps()
+                        .size()
+                : 0;
+    }
+
+    private static Optional<CheckpointFacts> newest(Path checkpoints) throws IOException {
+        return Files.isDirectory(checkpoints)
+                ? new CheckpointCatalog(new DirectoryStore(checkpoints)).newest(any -> true)
+                : Optional.empty();
+    }
+
+    /**
+     * Replaces the recipe that is recorded in a folder by one of the same digest, at once and durably.
+     *
+     * @param resolved its text
+     * @throws IOException when the folder has none, or the disk refuses
+     */
+    public static void replace(Path dir, String resolved) throws IOException {
+        String head = recorded(dir).lines().findFirst().orElse("");
+        if (!DIGEST.matcher(head).matches()) {
+            throw new IOException(dir.resolve(RunFolder.RECIPE)
+                    + " does not begin with the recipe's digest: it was edited; restore the first line");
+        }
+        byte[] text = (head + "\n" + resolved).getBytes(StandardCharsets.UTF_8);
+        new AtomicPublish(new DirectoryStore(dir)).file("", RunFolder.RECIPE, text);
+    }
+
+    /** Steps in a folder's step ledger; 0 where there is none. */
+    public static long steps(Path dir) throws IOException {
+        return Files.isDirectory(dir) ? StepLedgerReader.lastStep(new DirectoryStore(dir), "") : 0;
+    }
+
+    /** What the recorded recipe's first line says, or null. */
+    private static String digestIn(String recorded) {
+        Matcher first = DIGEST.matcher(recorded.lines().findFirst().orElse(""));
+        return first.matches() ? first.group(1) : null;
+    }
+
+    private static List<String> differences(Path dir, String recorded, String resolved, RecipeReader recipes) {
+        if (recorded.isEmpty()) {
+            return List.of();
+        }
+        FixedRecipeKeys own = recipes.fixedKeys(resolved, RunFolder.RECIPE, dir);
+        try {
+            return own.differences(recipes.fixedKeys(recorded, RunFolder.RECIPE, dir));
+        } catch (RecipeException e) {
+            return List.of("the recipe recorded there cannot be read (" + e.getMessage() + ")");
+        }
+    }
+}

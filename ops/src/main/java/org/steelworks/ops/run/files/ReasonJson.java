@@ -1,0 +1,83 @@
+package org.steelworks.ops.run.files;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.util.ArrayList;
+import java.util.List;
+import org.steelworks.core.reason.Reason;
+import org.steelworks.core.reason.ReasonCode;
+
+/**
+ * A {@link Reason} in event files and in the API: {@code reason} is the English text, and {@code reason_code}, {@code reason_arguments}
+ * and {@code reason_details} stand beside it. An argument is a string or an object with {@code code}, {@code arguments} and {@code details}.
+ */
+public final class ReasonJson {
+    private static final String PREFIX = "reason_";
+
+    // Sentences of event files that were written before reasons had codes.
+    private static final String OLD_SUSPENDED = "its node ends; it goes on from here when it is started again";
+    private static final String OLD_KILLED = "killed on request";
+    private static final String OLD_LEAF_RANGES = "; largest range ";
+
+    private ReasonJson() {}
+
+    /** Adds the fields of a reason to an object. A reason without a code adds only its text. */
+    public static ObjectNode put(ObjectNode object, Reason reason) {
+        object.put("reason", reason.english());
+        return reason.is(ReasonCode.TEXT) ? object : putParts(object, PREFIX, reason);
+    }
+
+    private static ObjectNode putParts(ObjectNode object, String prefix, Reason reason) {
+        object.put(prefix + "code", reason.code());
+        addAll(object.putArray(prefix + "arguments"), reason.arguments());
+        if (!reason.details().isEmpty()) {
+            addAll(object.putArray(prefix + "details"), reason.details());
+        }
+        return object;
+    }
+
+    private static void addAll(ArrayNode array, List<Reason> reasons) {
+        for (Reason reason : reasons) {
+            if (reason.is(ReasonCode.TEXT)) {
+                array.add(reason.english());
+            } else {
+                putParts(array.addObject(), "", reason);
+            }
+        }
+    }
+
+    /** The reason of a stored event. If this version does not know its code, the stored text is the reason. */
+    public static Reason read(JsonNode event) {
+        return ReasonCode.find(event.path(PREFIX + "code").asText()).isPresent()
+                ? parts(event, PREFIX)
+                : ofOldText(event.path("reason").asText(""));
+    }
+
+    private static Reason parts(JsonNode object, String prefix) {
+        return new Reason(
+                object.path(prefix + "code").asText(),
+                "",
+                all(object.path(prefix + "arguments")),
+                all(object.path(prefix + "details")));
+    }
+
+    private static List<Reason> all(JsonNode array) {
+        List<Reason> reasons = new ArrayList<>();
+        array.forEach(one -> reasons.add(one.isObject() ? parts(one, "") : Reason.plain(one.asText())));
+        return reasons;
+    }
+
+    private static Reason ofOldText(String text) {
+        if (text.equals(OLD_SUSPENDED)) {
+            return ReasonCode.SUSPENDED.of();
+        }
+        if (text.endsWith(OLD_KILLED)) {
+            return ReasonCode.KILLED_ON_REQUEST.of();
+        }
+        int details = text.indexOf(OLD_LEAF_RANGES);
+        return details < 0
+                ? Reason.plain(text)
+                : Reason.plain(text.substring(0, details)).with(Reason.plain(text.substring(details + 2)));
+    }
+}

@@ -1,0 +1,640 @@
+package org.steelworks.ops.run.files;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.time.Clock;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executors;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import org.apache.pekko.Done;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.Behavior;
+import org.apache.pekko.actor.typed.javadsl.Behaviors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.steelworks.checkpoint.actor.CheckpointKeeper;
+import org.steelworks.checkpoint.catalog.CheckpointCatalog;
+import org.steelworks.checkpoint.catalog.CheckpointFolder;
+import org.steelworks.checkpoint.catalog.CheckpointPublisher;
+import org.steelworks.checkpoint.catalog.CheckpointVerdicts;
+import org.steelworks.checkpoint.format.CheckpointFacts;
+import org.steelworks.checkpoint.policy.FlushSchedule;
+import org.steelworks.checkpoint.policy.RecoveryRule;
+import org.steelworks.checkpoint.store.AtomicPublish;
+import org.steelworks.checkpoint.store.DirectoryStore;
+import org.steelworks.core.generation.Base;
+import org.steelworks.core.generation.Chapter;
+import org.steelworks.core.generation.DataPlace;
+import org.steelworks.core.generation.Fingerprint;
+import org.steelworks.core.generation.GenerationPlan;
+import org.steelworks.core.generation.StableStep;
+import org.steelworks.core.io.Daemons;
+import org.steelworks.core.protocol.WorkerProtocol;
+import org.steelworks.core.reason.Reason;
+import org.steelworks.core.reason.ReasonCode;
+import org.steelworks.core.reward.AnsweredPrompt;
+import org.steelworks.core.run.RunPorts;
+import org.steelworks.core.run.machine.Doubt;
+import org.steelworks.core.run.machine.RunNotice;
+import org.steelworks.data.growth.Addition;
+import org.steelworks.data.growth.MixtureChange;
+
+/**
+ * The files of one run in its folder: {@code ledger.jsonl}, {@code metrics.jsonl}, {@code events.jsonl}, {@code
+ * recipe.resolved.yaml}, {@code data.json} and the checkpoints. All blocking work is done by one thread of its own, in order; ledger and
+ * metrics are forced to disk in groups. Used by one coordinator; a new coordinator makes new files.
+ *
+ * <p>The seconds of a step in the metrics are those of the member that told of it, see {@link StableStep}.
+ */
+public final class RunFiles implements RunPorts {
+    private static final Logger LOG = LoggerFactory.getLogger(RunFiles.class);
+    /** Time for a coordinator of this machine to close the folder. */
+    public static final Duration LOCK_WAIT = Duration.ofSeconds(15);
+    /** The same for one of another machine, whose locks a file server keeps for up to 90 s after its death. */
+    public static final Duration LOCK_WAIT_SHARED = Duration.ofMinutes(2);
+
+    private static final long GROUP_CHECK_MS = 50;
+
+    private record Waiter(long step, CompletableFuture<Outcome> done) {}
+
+    private record Gate(long step, CompletableFuture<Long> done) {}
+
+    private final RunFolder folder;
+    private final Clock clock;
+    private final LongSupplier nanoTime;
+    private final Consumer<RunNews> watcher;
+    private final Duration lockWait;
+    private final FlushSchedule schedule;
+    private final ScheduledExecutorService thread;
+    private final CheckpointCatalog catalog;
+    private final CheckpointPublisher publisher;
+    private final CompletableFuture<Done> closed = new CompletableFuture<>();
+    private final CompletableFuture<Done> opened = new CompletableFuture<>();
+    private final CompletionFiles completions;
+    private CheckpointSaves saves;
+    private volatile Host host;
+    private boolean closing;
+    private volatile Supplier<CompletionStage<Void>> beforeClosing = () -> CompletableFuture.completedFuture(null);
+    /** The chapter whose steps are only replayed, or null. */
+    private Chapter replayed;
+
+    // owned by the thread
+    private final List<Waiter> waiters = new ArrayList<>();
+    private final List<Gate> gates = new ArrayList<>();
+    private final CheckpointVerdicts verdicts = new CheckpointVerdicts();
+    private final CopyGate gate;
+    private final ShardTrust shards;
+    private boolean runFailed;
+    private RecordFiles files;
+    /** What was told before the files were open. */
+    private final List<RunNotice> early = new ArrayList<>();
+
+    /** The steps that chapters began after. A replay of a chapter needs that checkpoint. Any thread. */
+    private volatile List<Long> chapterStarts = List.of();
+
+    private Throwable broken;
+    private Reason waitingTold = Reason.NONE;
+    private int workers = 1;
+    private long generation;
+    private double peakFlops = Double.NaN;
+
+    /**
+     * Nothing is opened yet.
+     *
+     * @param nanoTime monotonic time, nanoseconds
+     * @param watcher hears the run's news on the files' thread; must return at once
+     * @param lockWait how long the folder may still be another coordinator's
+     * @param copies what others have of the files: a step counts as recorded, a checkpoint as published, once they have it
+     */
+    public RunFiles(
+            RunFolder folder,
+            ShardTrust.Setup shardSetup,
+            Clock clock,
+            LongSupplier nanoTime,
+            Consumer<RunNews> watcher,
+            Duration lockWait,
+            Copies copies) {
+        this(folder, shardSetup, clock, nanoTime, watcher, lockWait, copies, FlushSchedule.DEFAULT);
+    }
+
+    RunFiles(
+            RunFolder folder,
+            ShardTrust.Setup shardSetup,
+            Clock clock,
+            LongSupplier nanoTime,
+            Consumer<RunNews> watcher,
+            Duration lockWait,
+            Copies copies,
+            FlushSchedule schedule) {
+        this.folder = folder;
+        this.clock = clock;
+        this.nanoTime = nanoTime;
+        this.watcher = watcher;
+        this.lockWait = lockWait;
+        this.gate = new CopyGate(copies);
+        this.schedule = schedule;
+        this.shards = new ShardTrust(folder, shardSetup, clock);
+        this.publisher = new CheckpointPublisher(
+                new DirectoryStore(folder.checkpoints()),
+                folder.retention().newest(),
+                step -> folder.retention().isPermanent(step) || chapterStarts.contains(step) || shards.protects(step));
+        this.catalog = publisher.catalog();
+        this.completions = new CompletionFiles(folder.dir(), folder.feed().globalBatch());
+        this.thread = Executors.newSingleThreadScheduledExecutor(Daemons.named("run-files-" + folder.run()));
+    }
+
+    // ---- opening
+
+    /**
+     * Before {@link #open}: the coordinator only computes steps of an earlier chapter again. To it, the run ends at the newest
+     * checkpoint. So it reports every later step, and each is compared with the ledger.
+     */
+    public void onlyReplay(Chapter chapter) {
+        replayed = chapter;
+    }
+
+    @Override
+    public CompletionStage<History> open() {
+        return submit(() -> {
+            Files.createDirectories(folder.dir());
+            Files.createDirectories(folder.checkpoints());
+            FolderLock lock = FolderLock.take(folder.dir(), folder.fence(), lockWait.toNanos());
+            try {
+                files = RecordFiles.open(folder, lock, clock, nanoTime);
+            } catch (IOException | RuntimeException e) {
+                lock.close();
+                throw e;
+            }
+            early.forEach(files::add);
+            early.clear();
+            CheckpointFacts newest = newestValid();
+            if (newest != null) {
+                requireSameData(newest);
+            }
+            chapterStarts = files.chapterStarts();
+            publisher.chapter(files.chapter());
+            folder.data().begin();
+            shards.open(lock, files.recorded(), newest == null ? 0 : newest.step());
+            new AtomicPublish(new DirectoryStore(folder.dir())).file("", RunFolder.RECIPE, FolderRecipe.text(folder));
+            RunTokenizer.keep(folder);
+            StartCopy.keepConfig(folder.model(), folder.dir());
+            var unused = thread.scheduleWithFixedDelay(
+                    () -> run(this::flushWhenDue), GROUP_CHECK_MS, GROUP_CHECK_MS, TimeUnit.MILLISECONDS);
+            opened.complete(Done.getInstance());
+            if (replayed != null) {
+                long saved = newest == null ? 0 : newest.step();
+                files.stepBackTo(saved);
+                return new History(saved, saved, DataPlace.NONE, false, replayed, false, null);
+            }
+            return new History(
+                    files.recorded(),
+                    newest == null ? 0 : newest.step(),
+                    folder.data().record().place(),
+                    folder.data().record().waits(),
+                    chapter(newest),
+                    files.validationMissing(),
+                    shards.doubt());
+        });
+    }
+
+    /** Where the ledger names no fingerprint, that of the checkpoints counts. */
+    private Chapter chapter(CheckpointFacts newest) {
+        Chapter recorded = files.chapter();
+        return recorded.fingerprint() == null && newest != null
+                ? new Chapter(recorded.number(), recorded.step(), newest.fingerprint(), recorded.differs())
+                : recorded;
+    }
+
+    /**
+     * The newest checkpoint of this recipe, or null. Reads the newest ones in full: a damaged one must not count as the last
+     * step's.
+     */
+    private CheckpointFacts newestValid() throws IOException {
+        return catalog.newest(checkpoint ->
+                        checkpoint.manifest().facts().recipeDigest().equals(folder.recipeDigest())
+                                && verdicts.fault(checkpoint) == null)
+                .orElse(null);
+    }
+
+    /** A list of additions that was lost or altered would give the steps to come other samples than those to be. */
+    private void requireSameData(CheckpointFacts facts) throws IOException {
+        String listed = folder.data().ledger().usedBefore(facts.nextSample()).toCanonicalJson();
+        if (!facts.dataLedger().equals(listed)) {
+            throw new IOException("checkpoint " + facts.folder() + " in " + folder.checkpoints()
+                    + " was trained on other data than " + folder.dir().resolve(RunDataFile.FILE)
+                    + " lists for its steps: restore that file as the run left it");
+        }
+    }
+
+    @Override
+    public void start(Host coordinator) {
+        host = coordinator;
+        ActorRef<CheckpointKeeper.Answer> answers = coordinator.spawn(answers(coordinator), "checkpoint-answers");
+        ActorRef<CheckpointKeeper.Command> keeper = coordinator.spawn(
+                CheckpointKeeper.create(publisher, this::durableThrough, CheckpointKeeper.Leftovers.KEEP),
+                "checkpoint-keeper");
+        saves = new CheckpointSaves(folder, keeper, answers);
+    }
+
+    private Behavior<CheckpointKeeper.Answer> answers(Host host) {
+        return Behaviors.receiveMessage(answer -> {
+            if (answer instanceof CheckpointKeeper.Published published) {
+                LOG.info(
+                        "checkpoint {} published, {} bytes; deleted: {}; {}",
+                        published.folder(),
+                        published.bytes(),
+                        published.deleted(),
+                        String.join("; ", published.notes()));
+                run(() -> shards.stored(published.step()));
+                host.stored(published.step());
+                run(() -> gate.copied(true, () -> host.published(published.step())));
+            } else if (answer instanceof CheckpointKeeper.Failed failed) {
+                host.publishFailed(failed.step(), failed.reason());
+            }
+            return Behaviors.same();
+        });
+    }
+
+    // ---- steps and events
+
+    @Override
+    public void generation(GenerationPlan plan, Fingerprint fingerprint, double peak) {
+        saves.generation(plan, fingerprint);
+        run(() -> {
+            workers = plan.generation().members().size();
+            generation = plan.generation().number();
+            peakFlops = peak;
+            shards.generation();
+            if (plan.base().source() != Base.Source.MEMBERS) {
+                files.stepBackTo(plan.base().step());
+            }
+        });
+    }
+
+    @Override
+    public CompletionStage<Outcome> record(List<StableStep> steps) {
+        CompletableFuture<Outcome> done = new CompletableFuture<>();
+        boolean taken = run(() -> {
+            waiters.add(new Waiter(steps.get(steps.size() - 1).step(), done));
+            add(steps);
+            flushWhenDue();
+        });
+        if (!taken) {
+            done.completeExceptionally(new IOException("the files of run " + folder.run() + " are closed"));
+        }
+        return done;
+    }
+
+    private void add(List<StableStep> steps) throws IOException {
+        // after a failover, training may continue without a search for a base
+        verdicts.forget();
+        for (StableStep step : steps) {
+            files.add(new RecordFiles.Waiting(step, workers, generation, peakFlops));
+        }
+    }
+
+    /**
+     * Keeps shards that were added to the run; they wait until the coordinator, which is to be told, gives them their place.
+     *
+     * @return fails where they cannot join, or the disk refuses; the run goes on without them then
+     */
+    public CompletionStage<Done> addData(Addition addition) {
+        return opened.thenCompose(done -> submitCopied(() -> {
+            files.requireOwner();
+            folder.data().add(addition);
+            return done;
+        }));
+    }
+
+    /**
+     * Keeps other weights of the run's sets; they wait like shards that were added.
+     *
+     * @param named by number of a set; one that is not among them keeps its newest weight
+     * @return fails where the run cannot take them, or the disk refuses; the run goes on without them then
+     */
+    public CompletionStage<MixtureChange> mixData(Map<Integer, Double> named) {
+        return opened.thenCompose(done -> submitCopied(() -> {
+            files.requireOwner();
+            return folder.data().mix(named);
+        }));
+    }
+
+    public boolean hasOpened() {
+        return opened.isDone();
+    }
+
+    /** Work on what is known about the run's shards. */
+    public interface ShardWork<T> {
+        T on(ShardTrust shards) throws IOException;
+    }
+
+    /** Does the work on the files' thread, once they are open. */
+    public <T> CompletionStage<T> withShards(ShardWork<T> work) {
+        return opened.thenCompose(done -> submit(() -> work.on(shards)));
+    }
+
+    @Override
+    public CompletionStage<DataEffect> placeData(DataPlace place) {
+        return submitCopied(() -> {
+            files.requireOwner();
+            return folder.data().place(place, files.inLedger());
+        });
+    }
+
+    @Override
+    public void recordValidation(long step, double loss) {
+        boolean rewards = folder.objective() != null && folder.objective().grpo() != null;
+        Reason result = rewards
+                ? ReasonCode.VALIDATION_REWARD.of(String.format(Locale.ROOT, "%.3f", loss))
+                : ReasonCode.VALIDATION_LOSS.of(String.format(Locale.ROOT, "%.4f", loss));
+        run(() -> {
+            files.addValidation(step, loss);
+            add(RunNotice.of(RunNotice.Type.VALIDATED, generation, "", step, result));
+        });
+    }
+
+    @Override
+    public void flush() {
+        run(this::flushNow);
+    }
+
+    @Override
+    public void event(RunNotice notice) {
+        if (replayed == null || !notice.cause().is(ReasonCode.COMPLETED)) {
+            run(() -> add(notice));
+        }
+    }
+
+    private void add(RunNotice notice) {
+        runFailed |= notice.type() == RunNotice.Type.FAILED;
+        watcher.accept(new RunNews.Noticed(folder.run(), clock.instant(), notice));
+        if (files == null) {
+            early.add(notice);
+        } else {
+            files.add(notice);
+        }
+    }
+
+    private CompletionStage<Long> durableThrough(long step) {
+        CompletableFuture<Long> done = new CompletableFuture<>();
+        boolean taken = run(() -> {
+            gates.add(new Gate(step, done));
+            flushNow();
+        });
+        if (!taken) {
+            done.completeExceptionally(new IOException("the files of run " + folder.run() + " are closed"));
+        }
+        return done;
+    }
+
+    private void flushWhenDue() throws IOException {
+        gate.look();
+        if (files.differs() != null || files.due(schedule).due()) {
+            flushNow();
+        }
+    }
+
+    private void flushNow() throws IOException {
+        files.flush();
+        shards.reached(files.reached());
+        tellWaiting();
+        Outcome last = null;
+        for (Iterator<Waiter> each = waiters.iterator(); each.hasNext(); ) {
+            Waiter waiter = each.next();
+            Outcome outcome = files.outcome(waiter.step());
+            if (outcome != null) {
+                each.remove();
+                gate.copied(false, () -> waiter.done().complete(outcome));
+                last = outcome;
+            }
+        }
+        if (last instanceof Durable durable) {
+            watcher.accept(new RunNews.Stepped(folder.run(), durable.progress()));
+        }
+        for (Iterator<Gate> each = gates.iterator(); each.hasNext(); ) {
+            Gate gate = each.next();
+            if (files.reached() >= gate.step()) {
+                each.remove();
+                gate.done().complete(files.reached());
+            }
+        }
+    }
+
+    private void tellWaiting() {
+        if (host != null && !files.waitingBecause().equals(waitingTold)) {
+            waitingTold = files.waitingBecause();
+            host.waiting(waitingTold);
+        }
+    }
+
+    // ---- checkpoints
+
+    @Override
+    public CompletionStage<FoundBase> findBase(Chapter chapter) {
+        return submit(() -> {
+            CheckpointCatalog.Recovery recovery =
+                    catalog.recover(RecoveryRule.Wanted.of(folder.recipeDigest(), chapter), Long.MAX_VALUE, verdicts);
+            verdicts.forget();
+            CheckpointFolder checkpoint = recovery.checkpoint();
+            if (checkpoint == null) {
+                return new FoundBase(recovery.lost() ? null : Base.initial(), recovery.reason());
+            }
+            CheckpointFacts facts = checkpoint.manifest().facts();
+            return new FoundBase(
+                    Base.checkpoint(facts.step(), facts.appliedSteps(), facts.folder()), recovery.reason());
+        });
+    }
+
+    @Override
+    public CompletionStage<Chapter> beginChapter(Chapter present, Fingerprint fingerprint) {
+        return submitCopied(() -> {
+            endChapter();
+            CheckpointFacts opening = newestValid();
+            return begin(present.next(opening == null ? 0 : opening.step(), fingerprint));
+        });
+    }
+
+    @Override
+    public CompletionStage<Chapter> distrust(Chapter present, long trusted, String why) {
+        return submitCopied(() -> {
+            endChapter();
+            if (replayed != null) {
+                catalog.setAside(Math.max(trusted, replayed.step()));
+                throw new IOException("the replay starts again from a checkpoint: " + why);
+            }
+            List<String> aside =
+                    catalog.setAside(Math.max(trusted, folder.retention().forkStep()));
+            CheckpointFacts opening = newestValid();
+            String all = aside.isEmpty() ? why : why + "; set aside: " + String.join(", ", aside);
+            long step = opening == null ? 0 : opening.step();
+            return begin(new Chapter(present.number() + 1, step, present.fingerprint(), all));
+        });
+    }
+
+    /** Whoever waits for steps that are on the disk hears of them before the next chapter; nobody waits for the others. */
+    private void endChapter() throws IOException {
+        files.requireOwner();
+        setDoubtedAside();
+        flushNow();
+        waiters.clear();
+        gates.forEach(gate ->
+                gate.done().completeExceptionally(new IOException("a new chapter began before step " + gate.step())));
+        gates.clear();
+    }
+
+    /** Keeps resumes, forks and exports away from checkpoints that may come from a damaged shard. */
+    private void setDoubtedAside() throws IOException {
+        Doubt doubt = shards.doubt();
+        if (doubt != null) {
+            files.requireOwner();
+            List<String> aside = catalog.setAside(
+                    Math.max(doubt.trusted(), folder.retention().forkStep()));
+            LOG.info("run {}: {}; checkpoints set aside: {}", folder.run(), doubt.reason(), aside);
+        }
+    }
+
+    private Chapter begin(Chapter next) throws IOException {
+        files.begin(next);
+        shards.chapter(next.step());
+        chapterStarts = files.chapterStarts();
+        publisher.chapter(next);
+        return next;
+    }
+
+    @Override
+    public void part(WorkerProtocol.PartReport part, boolean timed) {
+        saves.part(part, timed);
+    }
+
+    @Override
+    public void abandonSave(long step) {
+        saves.abandon(step, "the coordinator abandoned it");
+    }
+
+    @Override
+    public void answered(AnsweredPrompt prompt) {
+        if (replayed == null) {
+            run(() -> completions.add(prompt));
+        }
+    }
+
+    // ---- the end
+
+    /** Starts other work once the folder is locked. Closing waits for its end, so that it may add events until then. */
+    public void whileOpen(Runnable start, Supplier<CompletionStage<Void>> finish) {
+        beforeClosing = finish;
+        var unused = opened.thenRun(start);
+    }
+
+    @Override
+    public CompletionStage<Done> close() {
+        if (!closing) {
+            closing = true;
+            var unused = beforeClosing.get().whenComplete((done, failure) -> {
+                thread.execute(this::closeFiles);
+                thread.shutdown();
+            });
+        }
+        return closed;
+    }
+
+    private void closeFiles() {
+        try {
+            if (files != null) {
+                if (broken == null) {
+                    flushNow();
+                    completions.close(files.reached());
+                    shards.saveProgress();
+                    if (runFailed) {
+                        setDoubtedAside();
+                    }
+                }
+                files.close();
+            }
+            fail(new IOException("the files of run " + folder.run() + " were closed"));
+            opened.completeExceptionally(new IOException("the files of run " + folder.run() + " were closed"));
+            closed.complete(Done.getInstance());
+        } catch (IOException | RuntimeException e) {
+            fail(e);
+            opened.completeExceptionally(e);
+            closed.completeExceptionally(e);
+        }
+    }
+
+    // ---- the thread
+
+    private interface Work {
+        void run() throws IOException;
+    }
+
+    /** Has the thread do something; what fails there fails all that wait and whatever comes later. False once closed. */
+    private boolean run(Work work) {
+        try {
+            thread.execute(() -> guarded(work));
+            return true;
+        } catch (RejectedExecutionException closedAlready) {
+            return false;
+        }
+    }
+
+    private void guarded(Work work) {
+        if (broken == null) {
+            try {
+                work.run();
+            } catch (IOException | RuntimeException e) {
+                LOG.error("the files of run {} failed: {}", folder.run(), e.toString(), e);
+                broken = e;
+            }
+        }
+        if (broken != null) {
+            fail(broken);
+        }
+    }
+
+    private void fail(Throwable cause) {
+        waiters.forEach(waiter -> waiter.done().completeExceptionally(cause));
+        gates.forEach(gate -> gate.done().completeExceptionally(cause));
+        waiters.clear();
+        gates.clear();
+    }
+
+    /** What must not be lost with this machine. */
+    private <T> CompletionStage<T> submitCopied(Callable<T> work) {
+        return submit(work).thenCompose(result -> {
+            CompletableFuture<T> copied = new CompletableFuture<>();
+            if (!run(() -> gate.copied(false, () -> copied.complete(result)))) {
+                copied.complete(result);
+            }
+            return copied;
+        });
+    }
+
+    private <T> CompletionStage<T> submit(Callable<T> work) {
+        CompletableFuture<T> done = new CompletableFuture<>();
+        try {
+            thread.execute(() -> {
+                try {
+                    done.complete(work.call());
+                } catch (Exception e) {
+                    done.completeExceptionally(e);
+                }
+            });
+        } catch (RejectedExecutionException e) {
+            done.completeExceptionally(new IOException("the files of run " + folder.run() + " are closed", e));
+        }
+        return done;
+    }
+}

@@ -1,0 +1,131 @@
+package org.steelworks.ops.run.files;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.dataformat.yaml.YAMLMapper;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import org.steelworks.checkpoint.huggingface.ModelLicence;
+import org.steelworks.checkpoint.huggingface.PeftConfig;
+import org.steelworks.checkpoint.store.AtomicPublish;
+import org.steelworks.checkpoint.store.DirectoryStore;
+import org.steelworks.core.hub.HubCache;
+import org.steelworks.core.hub.HubName;
+import org.steelworks.core.hub.StepName;
+import org.steelworks.core.spec.ModelSpec;
+
+/**
+ * The licence that a run inherits from its starting model. It is copied into the run's folder when the run begins. For a run without
+ * a copy, the recipe leads to the starting model. Blocks on the disk.
+ */
+public final class RunLicence {
+    /** The copy's folder in that of the run. */
+    public static final String FOLDER = "start.licence";
+
+    private final ModelSpec spec;
+    private final boolean confined;
+    private final Set<Path> visited = new HashSet<>();
+
+    private RunLicence(ModelSpec spec, boolean confined) {
+        this.spec = spec;
+        this.confined = confined;
+    }
+
+    /**
+     * The licence of a model folder, an adapter, a run, a checkpoint or {@code RUN@STEP}. Empty if it is unknown.
+     *
+     * @param confined whether paths in a run's recipe must not be followed, because the caller's access to them was not checked
+     */
+    public static Optional<ModelLicence> find(Path model, ModelSpec spec, boolean confined) throws IOException {
+        return new RunLicence(spec, confined).ofModel(model);
+    }
+
+    /** The licence of a run, as far as its own folder tells. */
+    public static Optional<ModelLicence> insideRun(Path run, ModelSpec spec) throws IOException {
+        return new RunLicence(spec, true).ofRun(run);
+    }
+
+    /** The copy in a run's folder. */
+    public static Optional<ModelLicence> kept(Path run) throws IOException {
+        Path copy = run.resolve(FOLDER);
+        return Files.isDirectory(copy) ? Optional.of(ModelLicence.read(copy)) : Optional.empty();
+    }
+
+    /** Replaces the copy in a run's folder. An unknown licence leaves no copy. */
+    public static void keep(Optional<ModelLicence> licence, Path run) throws IOException {
+        DirectoryStore store = new DirectoryStore(run);
+        if (store.exists(FOLDER)) {
+            store.delete(FOLDER);
+        }
+        if (licence.isEmpty()) {
+            return;
+        }
+        String temporary = FOLDER + ".tmp";
+        store.delete(temporary);
+        store.makeFolder(temporary);
+        AtomicPublish publish = new AtomicPublish(store);
+        for (Map.Entry<String, byte[]> file : licence.get().asFolder().entrySet()) {
+            publish.file(temporary, file.getKey(), file.getValue());
+        }
+        publish.folder("", temporary, FOLDER);
+    }
+
+    private Optional<ModelLicence> ofModel(Path model) throws IOException {
+        Path folder = StepName.folderOf(model);
+        if (!Files.isDirectory(folder) || !visited.add(folder.toRealPath())) {
+            return Optional.empty();
+        }
+        if (PeftConfig.isIn(folder)) {
+            ModelLicence adapter = ModelLicence.read(folder);
+            return ofBase(folder).map(base -> base.withAdapter(adapter));
+        }
+        if (!Files.isRegularFile(folder.resolve("config.json"))) {
+            return ofRun(RunFolder.of(folder));
+        }
+        // transformers fills the hub's cache without the card and the licence
+        boolean partial = HubName.ofSnapshot(folder).isPresent() && !Files.exists(folder.resolve(ModelLicence.CARD));
+        return Optional.of(ModelLicence.read(folder)).filter(licence -> !partial || !licence.isEmpty());
+    }
+
+    private Optional<ModelLicence> ofBase(Path adapter) throws IOException {
+        Path base;
+        try {
+            base = PeftConfig.read(adapter).baseFolder();
+        } catch (IOException baseIsGone) {
+            return Optional.empty();
+        }
+        return ofModel(base);
+    }
+
+    private Optional<ModelLicence> ofRun(Path run) throws IOException {
+        Optional<ModelLicence> kept = kept(run);
+        String recorded = FolderRecipe.recorded(run);
+        if (kept.isPresent() || recorded.isEmpty()) {
+            return kept;
+        }
+        JsonNode recipe;
+        try {
+            recipe = new YAMLMapper().readTree(recorded);
+        } catch (JsonProcessingException e) {
+            return Optional.empty();
+        }
+        String init = recipe.at("/model/init").asText("");
+        if (init.isEmpty()) {
+            return Optional.of(ModelLicence.ofNewModel(spec));
+        }
+        if (confined) {
+            return Optional.empty();
+        }
+        // a fork's model.init is a copy of the weights alone
+        String parent = recipe.at("/fork/run").asText("");
+        String start = parent.isEmpty() ? init : parent;
+        return ofModel(HubName.unlessLocal(start, run)
+                .flatMap(HubCache.ofProcess()::snapshot)
+                .orElse(run.resolve(start)));
+    }
+}

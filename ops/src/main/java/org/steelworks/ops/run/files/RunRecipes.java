@@ -1,0 +1,78 @@
+package org.steelworks.ops.run.files;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.steelworks.checkpoint.format.FormatException;
+import org.steelworks.core.recipe.ModelConfigReader;
+import org.steelworks.core.recipe.RecipeReader;
+import org.steelworks.core.s3.S3Cache;
+import org.steelworks.core.s3.S3Url;
+import org.steelworks.core.spec.ModelSource;
+import org.steelworks.core.spec.ModelSpec;
+import org.steelworks.eval.inference.ModelFolder;
+import org.steelworks.ops.remote.hub.Hub;
+import org.steelworks.ops.remote.hub.HubSettings;
+import org.steelworks.ops.remote.s3.S3Copies;
+import org.steelworks.ops.remote.s3.S3Input;
+import org.steelworks.ops.remote.s3.S3Progress;
+
+/** Recipes whose model configurations lie on this machine, next to them or where they say. */
+public final class RunRecipes {
+    private RunRecipes() {}
+
+    /** A reader of them. It blocks on the disk and on S3, and finds hub models only in the cache. */
+    public static RecipeReader reader() {
+        return reader(activity -> {});
+    }
+
+    /** @param activity is told which model is read next */
+    public static RecipeReader reader(Consumer<String> activity) {
+        Function<Path, ModelSpec> configs = path -> {
+            activity.accept("reading the model " + path);
+            return modelConfig(path);
+        };
+        Function<ModelSource, String> templates = model -> {
+            activity.accept("reading the tokenizer and chat template of "
+                    + (model.tokenizer() == null ? model.init() : model.tokenizer()));
+            return StartingModel.defaultTemplate(model);
+        };
+        return new RecipeReader(configs, templates)
+                .withHub(Hub.cacheOnly(HubSettings.ofProcess()))
+                .withS3(RunRecipes::describe);
+    }
+
+    private static void describe(String key, S3Url model) throws IOException {
+        try (S3Copies copies = new S3Copies(S3Progress.NONE)) {
+            if (key.equals("model.init")) {
+                copies.requireModel(model);
+            }
+            copies.fetch(List.of(new S3Input(model, S3Input.Part.DESCRIPTION)));
+        }
+    }
+
+    /** @param file a configuration, or the folder of a model, checkpoint or run */
+    private static ModelSpec modelConfig(Path file) {
+        try {
+            if (Files.isDirectory(file) && S3Cache.ofProcess().holds(file)) {
+                // its weights may not be there yet
+                return ModelConfigReader.read(file.resolve("config.json"));
+            }
+            if (Files.isDirectory(file)) {
+                try (ModelFolder model = ModelFolder.describe(file)) {
+                    return model.spec();
+                }
+            }
+            return ModelConfigReader.read(file);
+        } catch (FormatException e) {
+            // a model that cannot be used is a problem of the recipe's key
+            throw new IllegalArgumentException(e.getMessage(), e);
+        } catch (IOException e) {
+            throw new UncheckedIOException(file + " cannot be read: " + e.getMessage(), e);
+        }
+    }
+}

@@ -1,0 +1,40 @@
+package org.steelworks.ops.run.files;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import org.steelworks.checkpoint.ledger.StepLedgerReader;
+import org.steelworks.checkpoint.store.DirectoryStore;
+import org.steelworks.core.generation.Chapter;
+import org.steelworks.core.recipe.FixedRecipeKeys;
+import org.steelworks.core.recipe.RecipeReader;
+import org.steelworks.gpu.kernel.DeviceFacts;
+
+/**
+ * Threads of the kernels of a run in a folder.
+ *
+ * @param recorded as its recipe has them, which stays as the run began
+ * @param present as its newest chapter has them
+ */
+public record RunThreads(int recorded, int present) {
+    private static final String KEY = FixedRecipeKeys.THREADS.substring(FixedRecipeKeys.THREADS.indexOf('.') + 1);
+
+    /** Those of a folder's run, or null where it has none. Only reads; blocks on the disk. */
+    public static RunThreads of(Path dir, RecipeReader recipes) throws IOException {
+        String recipe = FolderRecipe.recorded(dir);
+        if (recipe.isEmpty() || FolderRecipe.steps(dir) == 0) {
+            return null;
+        }
+        int recorded = Integer.parseInt(
+                recipes.fixedKeys(recipe, RunFolder.RECIPE, dir).values().get(FixedRecipeKeys.THREADS));
+        Chapter newest = StepLedgerReader.chapter(new DirectoryStore(dir), "");
+        String said = newest.fingerprint() == null
+                ? null
+                : newest.fingerprint().items().get(DeviceFacts.THREADS);
+        return new RunThreads(recorded, said == null ? recorded : Integer.parseInt(said));
+    }
+
+    /** The text of a resolved recipe with another number of threads. */
+    public static String in(String resolved, int threads) {
+        return resolved.replaceAll("(?m)^( *" + KEY + ": ).*$", "$1" + threads);
+    }
+}

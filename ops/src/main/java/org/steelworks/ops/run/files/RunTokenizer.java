@@ -1,0 +1,103 @@
+package org.steelworks.ops.run.files;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Stream;
+import org.steelworks.checkpoint.store.AtomicPublish;
+import org.steelworks.checkpoint.store.DirectoryStore;
+import org.steelworks.core.recipe.KeptInputs;
+import org.steelworks.core.recipe.RecipeException;
+
+/**
+ * The tokenizer of a run. Its files are copied into the run's folder when the run begins, so that they go where the folder
+ * goes; of a run without a copy the recipe says where they were. Blocks on the disk.
+ */
+public final class RunTokenizer {
+    /** Its folder in that of the run. */
+    public static final String FOLDER = KeptInputs.TOKENIZER;
+
+    private static final List<String> FILES = List.of(
+            "tokenizer.json",
+            "tokenizer_config.json",
+            "vocab.json",
+            "merges.txt",
+            "added_tokens.json",
+            "special_tokens_map.json",
+            "chat_template.jinja");
+
+    private RunTokenizer() {}
+
+    /** Copies the tokenizer that the recipe names, unless the run has none or its copy. */
+    static void keep(RunFolder run) throws IOException {
+        Path dir = run.dir();
+        if (run.tokenizerDigest() == null) {
+            return;
+        }
+        String named = RunRecipes.reader().tokenizer(run.resolvedRecipe(), RunFolder.RECIPE, dir);
+        // fine-tuning makes its copy together with its rows
+        if (named != null && (run.objective() == null || !Files.exists(dir.resolve(FOLDER)))) {
+            keep(Path.of(named), dir);
+        }
+    }
+
+    /** Copies a tokenizer into a run that has none. A different one that was left before the first step is replaced. */
+    public static void keep(Path source, Path dir) throws IOException {
+        Path copy = dir.resolve(FOLDER);
+        if (Files.exists(copy) && !KeptInputs.hasBegun(dir) && !source.startsWith(copy) && differs(source, copy)) {
+            StartCopy.setAside(copy);
+        }
+        if (!Files.exists(copy)) {
+            copy(source, dir);
+        }
+    }
+
+    private static boolean differs(Path source, Path copy) throws IOException {
+        for (String name : FILES) {
+            boolean present = Files.isRegularFile(source.resolve(name));
+            if (present != Files.isRegularFile(copy.resolve(name))
+                    || (present && Files.mismatch(source.resolve(name), copy.resolve(name)) >= 0)) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /** Copies a tokenizer's files into the folder of a run. */
+    public static void copy(Path source, Path dir) throws IOException {
+        DirectoryStore store = new DirectoryStore(dir);
+        String temporary = FOLDER + ".tmp";
+        store.delete(temporary);
+        store.makeFolder(temporary);
+        AtomicPublish publish = new AtomicPublish(store);
+        for (String file : FILES) {
+            if (Files.isRegularFile(source.resolve(file))) {
+                publish.file(temporary, file, Files.readAllBytes(source.resolve(file)));
+            }
+        }
+        publish.folder("", temporary, FOLDER);
+    }
+
+    /**
+     * Folders that may hold the tokenizer of a run, the likeliest first; they exist.
+     *
+     * @param dir the run's folder
+     */
+    public static List<Path> places(Path dir) throws IOException {
+        String recipe = FolderRecipe.recorded(dir);
+        String named = recipe.isEmpty() ? null : named(recipe, dir);
+        return Stream.of(dir.resolve(FOLDER), named == null ? null : Path.of(named))
+                .filter(place -> place != null && Files.isDirectory(place))
+                .toList();
+    }
+
+    /** A recipe that this build cannot read names none. */
+    private static String named(String recipe, Path dir) {
+        try {
+            return RunRecipes.reader().tokenizer(recipe, RunFolder.RECIPE, dir);
+        } catch (RecipeException e) {
+            return null;
+        }
+    }
+}

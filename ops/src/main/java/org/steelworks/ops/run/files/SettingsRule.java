@@ -1,0 +1,114 @@
+package org.steelworks.ops.run.files;
+
+import java.util.Locale;
+import java.util.Optional;
+import org.steelworks.core.spec.RunKind;
+import org.steelworks.core.spec.TrainSpec;
+
+/** Finds training settings that are valid but can hardly be meant. None of them stops a run. */
+public final class SettingsRule {
+    /** Published recipes for full fine-tuning use 5e-6 to 1e-4 for SFT and 5e-7 to 5e-6 for DPO. */
+    private static final Rates SFT = new Rates("1e-5 to 1e-4", 2e-4, 5e-3);
+
+    private static final Rates DPO = new Rates("5e-7 to 5e-6", 2e-5, 2e-4);
+
+    /** An adapter starts at zero and has few weights, so published LoRA recipes use about ten times as much. */
+    private static final Rates LORA_SFT = new Rates("1e-4 to 1e-3", 5e-3, 5e-2);
+
+    private static final Rates LORA_DPO = new Rates("5e-6 to 5e-5", 5e-4, 5e-3);
+
+    /** Toy models such as the quickstart's need higher rates: its recipes use 4e-3 for SFT and 1e-4 for DPO. */
+    private static final long TOY_PARAMETERS = 10_000_000;
+
+    private record Rates(String usual, double max, double toyMax) {}
+
+    /**
+     * One finding.
+     *
+     * @param key the recipe key to change
+     * @param what is the matter, and why
+     * @param hint what to do
+     */
+    public record Warning(String key, String what, String hint) {}
+
+    /**
+     * Where a run computes.
+     *
+     * @param workers that the run may take
+     * @param threads of each worker
+     * @param cores of all machines that have these workers
+     */
+    public record Cpus(int workers, int threads, int cores) {}
+
+    private SettingsRule() {}
+
+    /**
+     * A warm-up that the run never finishes.
+     *
+     * @param steps of the run at most
+     */
+    public static Optional<Warning> warmup(TrainSpec train, long steps) {
+        long warmup = train.schedule().warmupSteps();
+        if (warmup <= steps) {
+            return Optional.empty();
+        }
+        double lr = train.optimizer().lr();
+        return warning(
+                "train.schedule.warmup_steps",
+                format(
+                        "the warm-up of %,d steps is longer than the run of %,d, so the learning rate stays below %.1e and"
+                                + " never reaches %.1e",
+                        warmup, steps, lr * steps / warmup, lr),
+                format("Set it to %d, or another small part of the run", steps / 10));
+    }
+
+    /** A learning rate that is likely to destroy what the starting model has learnt. */
+    public static Optional<Warning> rate(RunKind kind, double lr, long parameters) {
+        return rate(kind, lr, parameters, false);
+    }
+
+    /** @param parameters of the model without its adapter */
+    public static Optional<Warning> rate(RunKind kind, double lr, long parameters, boolean lora) {
+        if (kind != RunKind.SFT && kind != RunKind.DPO) {
+            return Optional.empty();
+        }
+        Rates rates = kind == RunKind.SFT ? (lora ? LORA_SFT : SFT) : (lora ? LORA_DPO : DPO);
+        boolean isToy = parameters < TOY_PARAMETERS;
+        if (lr <= (isToy ? rates.toyMax() : rates.max())) {
+            return Optional.empty();
+        }
+        return warning(
+                "train.optimizer.lr",
+                format(
+                        "the learning rate %.1e is far above the usual range of %s, %s, so the model may lose what it has"
+                                + " learnt",
+                        lr, kind.name() + (lora ? " with LoRA" : ""), rates.usual()),
+                isToy ? format("Lower it; a model this small takes up to %.0e", rates.toyMax()) : "Lower it");
+    }
+
+    /** More than half of the cores without work. A step has work for one worker per leaf. */
+    public static Optional<Warning> idleCores(TrainSpec train, Cpus cpus) {
+        long workers = Math.min(cpus.workers(), train.leaves());
+        long busy = workers * cpus.threads();
+        if (train.device() != TrainSpec.Device.CPU || workers == 0 || 2 * busy >= cpus.cores()) {
+            return Optional.empty();
+        }
+        String more = workers < train.leaves()
+                ? "add workers (cluster.workers.max, --workers)"
+                : "give more workers a share of each step (a smaller train.micro_batch or train.accumulate)";
+        return warning(
+                "cluster.threads_per_worker",
+                format(
+                        "the run uses %d of %d cores (workers: %d, threads of each: %d), so most cores stay idle",
+                        busy, cpus.cores(), workers, cpus.threads()),
+                format("Set it to %d (--threads of steel train, up or node), or %s", cpus.cores() / workers, more));
+    }
+
+    private static Optional<Warning> warning(String key, String what, String hint) {
+        return Optional.of(new Warning(key, what, hint));
+    }
+
+    private static String format(String form, Object... values) {
+        return String.format(Locale.ROOT, form, values);
+    }
+}

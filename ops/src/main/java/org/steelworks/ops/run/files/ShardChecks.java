@@ -1,0 +1,99 @@
+package org.steelworks.ops.run.files;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.io.CharConversionException;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/** The content of {@code shard-checks.json}. {@link ShardTrust} owns it. */
+final class ShardChecks {
+    static final long NONE = -1;
+
+    private static final int VERSION = 1;
+    private static final ObjectMapper JSON = new ObjectMapper();
+
+    /** For each shard, the last step that was recorded before its last good check began. */
+    final List<Long> checkedAfter = new ArrayList<>();
+
+    /** The last step at which each node was known to feed the run. */
+    final Map<String, Long> feeds = new TreeMap<>();
+
+    /** The {@code ShardDamage} ids that the run has dealt with. */
+    final Set<String> incidents = new TreeSet<>();
+
+    /** Index of the shard to check next. */
+    int next;
+
+    /** A checkpoint from before every unchecked read; 0 for the start of the run. */
+    long fallback;
+
+    /** The checkpoint that becomes the fallback once every shard has been checked after it. */
+    long nextFallback = NONE;
+
+    long fallbackChosenMs;
+
+    /** After damage and until the run has rolled back: the last step that is not in doubt. */
+    long trusted = NONE;
+
+    String damagedFile = "";
+
+    static ShardChecks read(Path file) throws IOException {
+        try {
+            JsonNode root = JSON.readTree(Files.readAllBytes(file));
+            if (number(root.path("version")) != VERSION
+                    || !root.path("checked_after").isArray()) {
+                throw new IllegalArgumentException("it is not a record of version " + VERSION);
+            }
+            ShardChecks checks = new ShardChecks();
+            root.path("checked_after").forEach(step -> checks.checkedAfter.add(number(step)));
+            root.required("feeds")
+                    .properties()
+                    .forEach(feed -> checks.feeds.put(feed.getKey(), number(feed.getValue())));
+            root.required("incidents").forEach(id -> checks.incidents.add(id.asText()));
+            checks.next = (int) Math.min(number(root.required("next")), checks.checkedAfter.size());
+            checks.fallback = number(root.required("fallback"));
+            checks.nextFallback = root.has("next_fallback") ? number(root.get("next_fallback")) : NONE;
+            checks.fallbackChosenMs = number(root.required("fallback_chosen_ms"));
+            checks.trusted = root.has("trusted") ? number(root.get("trusted")) : NONE;
+            checks.damagedFile = root.path("damaged_file").asText();
+            return checks;
+        } catch (JsonProcessingException | CharConversionException | IllegalArgumentException e) {
+            String why = e instanceof JsonProcessingException json ? json.getOriginalMessage() : e.getMessage();
+            throw new IOException(
+                    file + " is damaged (" + why + "): restore it, or delete it to trust the run's newest checkpoint",
+                    e);
+        }
+    }
+
+    private static long number(JsonNode node) {
+        if (!node.isIntegralNumber() || node.longValue() < 0) {
+            throw new IllegalArgumentException("'" + node.asText() + "' is not a whole number of at least 0");
+        }
+        return node.longValue();
+    }
+
+    byte[] bytes() throws IOException {
+        ObjectNode root = JSON.createObjectNode().put("version", VERSION).put("next", next);
+        root.put("fallback", fallback).put("fallback_chosen_ms", fallbackChosenMs);
+        if (nextFallback != NONE) {
+            root.put("next_fallback", nextFallback);
+        }
+        if (trusted != NONE) {
+            root.put("trusted", trusted).put("damaged_file", damagedFile);
+        }
+        feeds.forEach(root.putObject("feeds")::put);
+        incidents.forEach(root.putArray("incidents")::add);
+        checkedAfter.forEach(root.putArray("checked_after")::add);
+        return JSON.writeValueAsBytes(root);
+    }
+}

@@ -1,0 +1,313 @@
+package org.steelworks.ops.run.files;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Clock;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.steelworks.checkpoint.store.AtomicPublish;
+import org.steelworks.checkpoint.store.DirectoryStore;
+import org.steelworks.core.ledger.ShardEntry;
+import org.steelworks.core.reason.Reason;
+import org.steelworks.core.reason.ReasonCode;
+import org.steelworks.core.run.machine.Doubt;
+import org.steelworks.core.spec.DataSpec;
+import org.steelworks.data.growth.Addition;
+import org.steelworks.data.growth.DataRecord;
+import org.steelworks.data.shard.ShardDamage;
+
+/**
+ * Which of a run's steps are known to come from intact shards. It chooses the shard that the background check reads next, protects a
+ * checkpoint to fall back on, and says how far the run must roll back after damage. Owned by the thread of {@link RunFiles}.
+ */
+public final class ShardTrust {
+    public static final String FILE = "shard-checks.json";
+
+    private static final Logger LOG = LoggerFactory.getLogger(ShardTrust.class);
+    private static final long SAVE_EVERY_MS = 10_000;
+
+    /** Less training than this is not worth an extra checkpoint on disk. */
+    private static final long FALLBACK_EVERY_MS = 600_000;
+
+    /**
+     * What the run's folder does not say.
+     *
+     * @param validation the shards of {@code data.validation}
+     * @param node that feeds the run at its start
+     * @param repaired damage that this node has found in the run's shards at any time
+     */
+    public record Setup(
+            DataSpec.Order order,
+            long seed,
+            long steps,
+            List<ShardEntry> validation,
+            String node,
+            List<ShardDamage> repaired) {}
+
+    /**
+     * A check to make.
+     *
+     * @param after the last step that was recorded before it
+     * @param nodes those that have fed the run since the shard's last good check
+     * @param chapters how many chapters had begun since the files were opened
+     */
+    public record Turn(int index, String sha256, long after, Set<String> nodes, int chapters) {}
+
+    private final RunFolder folder;
+    private final Setup setup;
+    private final Clock clock;
+    private FolderLock lock;
+    private ShardChecks checks;
+    private DataRecord listed;
+    private List<ShardEntry> shards;
+    private String node;
+    private int chapters;
+    private boolean rolledBack;
+    private boolean unsaved;
+    private long savedMs;
+    private volatile long reached;
+    private volatile boolean inDoubt;
+    private volatile List<Long> fallbacks = List.of();
+
+    ShardTrust(RunFolder folder, Setup setup, Clock clock) {
+        this.folder = folder;
+        this.setup = setup;
+        this.clock = clock;
+    }
+
+    /** A run without the file is new, a fork, or from a release that hashed all shards at each start. Its newest checkpoint is trusted. */
+    void open(FolderLock held, long recorded, long newestCheckpoint) throws IOException {
+        lock = held;
+        Path file = folder.dir().resolve(FILE);
+        if (Files.exists(file)) {
+            checks = ShardChecks.read(file);
+        } else {
+            checks = new ShardChecks();
+            checks.fallback = Math.max(newestCheckpoint, folder.retention().forkStep());
+            checks.fallbackChosenMs = clock.millis();
+        }
+        // a copy of the folder may have fewer steps than this file knows of
+        forgetAfter(recorded);
+        node = setup.node();
+        noteRepairs(setup.repaired());
+        save();
+    }
+
+    /** Validation shards come first, so that added shards change no index. */
+    private List<ShardEntry> shards() {
+        DataRecord record = folder.data().record();
+        if (!record.equals(listed)) {
+            listed = record;
+            shards = new ArrayList<>(setup.validation());
+            Stream.concat(record.first().stream(), record.additions().stream().map(Addition::shards))
+                    .flatMap(List::stream)
+                    .forEach(shard -> shards.add(shard.entry()));
+            while (checks.checkedAfter.size() < shards.size()) {
+                checks.checkedAfter.add(checks.fallback);
+            }
+        }
+        return shards;
+    }
+
+    void reached(long step) {
+        reached = step;
+    }
+
+    // ---- the background check
+
+    public Turn next() {
+        int index = checks.next % shards().size();
+        Set<String> nodes = checks.feeds.keySet().stream()
+                .filter(name -> checks.feeds.get(name) >= checks.checkedAfter.get(index))
+                .collect(Collectors.toSet());
+        return new Turn(index, shards.get(index).sha256(), reached, nodes, chapters);
+    }
+
+    /** The shard was intact. Returns whether that ends a pass over all shards. */
+    public boolean passed(Turn turn) {
+        if (turn.chapters() == chapters && !inDoubt) {
+            checks.checkedAfter.set(turn.index(), Math.max(turn.after(), checks.checkedAfter.get(turn.index())));
+        }
+        checks.next = (turn.index() + 1) % shards().size();
+        unsaved = true;
+        if (checks.next == 0 || Math.abs(clock.millis() - savedMs) >= SAVE_EVERY_MS) {
+            saveProgress();
+        }
+        return checks.next == 0;
+    }
+
+    // ---- checkpoints
+
+    /** The steps that the run in a folder may have to roll back to. It needs the newest checkpoint up to each. */
+    public static List<Long> rollbackSteps(Path dir) throws IOException {
+        ShardChecks checks = storedChecks(dir);
+        return Stream.of(checks.fallback, checks.nextFallback, checks.trusted)
+                .filter(step -> step > 0)
+                .toList();
+    }
+
+    /** Returns a warning if the run in a folder may have read a damaged shard by this step. */
+    public static Optional<Reason> damageWarning(Path dir, long step) throws IOException {
+        ShardChecks checks = storedChecks(dir);
+        return checks.trusted == ShardChecks.NONE || step <= checks.trusted
+                ? Optional.empty()
+                : Optional.of(ReasonCode.SHARD_DOUBT.of(checks.trusted, checks.damagedFile));
+    }
+
+    private static ShardChecks storedChecks(Path dir) throws IOException {
+        return Files.exists(dir.resolve(FILE)) ? ShardChecks.read(dir.resolve(FILE)) : new ShardChecks();
+    }
+
+    /** Whether retention must keep the checkpoint of a step. Any thread. */
+    boolean protects(long step) {
+        return inDoubt || (reached < setup.steps() && fallbacks.contains(step));
+    }
+
+    void stored(long step) {
+        long now = clock.millis();
+        if (checks.nextFallback == ShardChecks.NONE && Math.abs(now - checks.fallbackChosenMs) >= FALLBACK_EVERY_MS) {
+            checks.nextFallback = step;
+            checks.fallbackChosenMs = now;
+            fallbacks = Stream.concat(fallbacks.stream(), Stream.of(step)).toList();
+            unsaved = true;
+            saveProgress();
+        }
+    }
+
+    // ---- damage
+
+    /**
+     * Another node feeds the run.
+     *
+     * @return why the run must stop, if it may have read damage when this node fed it before; otherwise empty
+     */
+    public Reason moved(String to, List<ShardDamage> repaired) throws IOException {
+        checks.feeds.put(node, reached);
+        node = to;
+        List<ShardDamage> news = noteRepairs(repaired);
+        if (!news.isEmpty()) {
+            return damaged(to, news.get(0));
+        }
+        unsaved = true;
+        saveProgress();
+        return Reason.NONE;
+    }
+
+    /** Another run may have found the damage, or the report may have been lost in a crash. */
+    private List<ShardDamage> noteRepairs(List<ShardDamage> repaired) {
+        List<ShardDamage> news = new ArrayList<>();
+        for (ShardDamage damage : repaired) {
+            if (checks.incidents.add(damage.id()) && checks.feeds.containsKey(node) && distrust(damage)) {
+                news.add(damage);
+            }
+        }
+        return news;
+    }
+
+    /** Records damage durably, and returns why the run must stop. */
+    public Reason damaged(String foundBy, ShardDamage damage) throws IOException {
+        checks.incidents.add(damage.id());
+        distrust(damage);
+        save();
+        Reason what = ReasonCode.SHARD_DAMAGED.of(damage.file(), foundBy, damage.sha256());
+        return inDoubt ? what.and(ReasonCode.RESUMES_BEFORE.of(checks.trusted + 1)) : what;
+    }
+
+    /** Returns false for a validation shard, which never changes the weights. */
+    private boolean distrust(ShardDamage damage) {
+        int index = shards().stream().map(ShardEntry::sha256).toList().lastIndexOf(damage.sha256());
+        if (index < setup.validation().size()) {
+            return false;
+        }
+        long after = checks.checkedAfter.get(index);
+        // a data change that has no place yet may still change the order
+        long trusted = listed.waits()
+                ? after
+                : FirstRead.stepBefore(
+                        damage.sha256(),
+                        after,
+                        folder.data().ledger(),
+                        setup.order(),
+                        setup.seed(),
+                        folder.feed().globalBatch());
+        if (checks.trusted == ShardChecks.NONE || trusted < checks.trusted) {
+            checks.trusted = trusted;
+            checks.damagedFile = damage.file();
+        }
+        inDoubt = true;
+        rolledBack = false;
+        return true;
+    }
+
+    /** Null unless the run must roll back. */
+    Doubt doubt() {
+        return inDoubt
+                ? new Doubt(checks.trusted, ReasonCode.SHARD_DOUBT.of(checks.trusted, checks.damagedFile), List.of())
+                : null;
+    }
+
+    /** A chapter has begun after this step, so later steps are read again. */
+    void chapter(long step) throws IOException {
+        chapters++;
+        rolledBack = inDoubt;
+        forgetAfter(step);
+        save();
+    }
+
+    /** The doubt ends only with a journalled generation. Until then, a successor could take the workers' state for good. */
+    void generation() throws IOException {
+        if (rolledBack) {
+            rolledBack = false;
+            checks.trusted = ShardChecks.NONE;
+            save();
+        }
+    }
+
+    private void forgetAfter(long step) {
+        reached = step;
+        checks.checkedAfter.replaceAll(after -> Math.min(after, step));
+        checks.fallback = Math.min(checks.fallback, step);
+        checks.nextFallback = checks.nextFallback > step ? ShardChecks.NONE : checks.nextFallback;
+    }
+
+    // ---- the file
+
+    /** A full disk does not stop the run: with an older file, it only checks some shards again. */
+    void saveProgress() {
+        try {
+            if (unsaved) {
+                save();
+            }
+        } catch (IOException e) {
+            LOG.warn(
+                    "{} cannot be written, and will be tried again: {}",
+                    folder.dir().resolve(FILE),
+                    e.toString());
+        }
+    }
+
+    private void save() throws IOException {
+        List<Long> checked = checks.checkedAfter;
+        int count = shards().size();
+        if (checks.nextFallback != ShardChecks.NONE
+                && checks.nextFallback <= Collections.min(checked.subList(0, count))) {
+            checks.fallback = checks.nextFallback;
+            checks.nextFallback = ShardChecks.NONE;
+        }
+        checks.feeds.merge(node, reached, Math::max);
+        savedMs = clock.millis();
+        lock.check();
+        new AtomicPublish(new DirectoryStore(folder.dir())).file("", FILE, checks.bytes());
+        unsaved = false;
+        fallbacks = List.of(checks.fallback, checks.nextFallback);
+        inDoubt = checks.trusted != ShardChecks.NONE;
+    }
+}

@@ -1,0 +1,132 @@
+package org.steelworks.ops.run.files;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.List;
+import java.util.stream.Stream;
+import org.slf4j.LoggerFactory;
+import org.steelworks.checkpoint.huggingface.ModelImport;
+import org.steelworks.checkpoint.huggingface.StartOrigin;
+import org.steelworks.checkpoint.store.AtomicPublish;
+import org.steelworks.checkpoint.store.DirectoryStore;
+import org.steelworks.core.io.Disk;
+import org.steelworks.core.recipe.KeptInputs;
+import org.steelworks.core.recipe.ModelConfigReader;
+import org.steelworks.core.spec.ModelSpec;
+
+/**
+ * Writes the folder {@code start} of a run. A user may overwrite a model in place, which would change a hard link too, so a user's
+ * files are copied. Copies are never written again, so neighbouring runs share them as hard links. Blocks on the disk.
+ */
+public final class StartCopy {
+    private StartCopy() {}
+
+    /**
+     * Copies a Hugging Face folder atomically.
+     *
+     * @param immutable whether nobody writes to the files of {@code source}
+     */
+    public static void make(Path source, ModelSpec model, boolean immutable, Path run) throws IOException {
+        String stamp = stamp(source, model);
+        Path unfinished = run.resolve(KeptInputs.START + ".tmp");
+        Disk.delete(unfinished);
+        Files.createDirectories(unfinished);
+        List<Path> neighbours = neighbours(run);
+        try {
+            for (Path file : Disk.list(source, FileCopies::isOfModel)) {
+                Path copy = unfinished.resolve(file.getFileName());
+                if (!(immutable && FileCopies.linked(file.toRealPath(), copy))
+                        && !linkedToEqual(file, neighbours, copy)) {
+                    Disk.sync(Files.copy(file, copy));
+                }
+            }
+        } catch (IOException e) {
+            Disk.delete(unfinished);
+            throw new IOException(
+                    "the starting model " + source + " cannot be copied into " + run + " (" + e.getMessage()
+                            + "): check the free space and the permissions, and start the run again",
+                    e);
+        }
+        Disk.sync(unfinished);
+        new StartOrigin(source.toString(), stamp, stamp(unfinished, model)).write(run);
+        Files.move(unfinished, run.resolve(KeptInputs.START), StandardCopyOption.ATOMIC_MOVE);
+        Disk.sync(run);
+    }
+
+    /** Replaces the weight files of a run's start by links to equal files of its neighbours. */
+    public static void share(Path run) throws IOException {
+        List<Path> neighbours = neighbours(run);
+        Path link = run.resolve(KeptInputs.START + ".tmp");
+        for (Path file : Disk.list(run.resolve(KeptInputs.START))) {
+            Disk.delete(link);
+            if (linkedToEqual(file, neighbours, link)) {
+                Files.move(link, file, StandardCopyOption.ATOMIC_MOVE);
+            }
+        }
+    }
+
+    /** Stores the model configuration that the recipe digest covers. That in {@code start} may name other end tokens. */
+    public static void keepConfig(ModelSpec model, Path run) throws IOException {
+        byte[] json = ModelConfigReader.write(model.base()).toPrettyString().getBytes(StandardCharsets.UTF_8);
+        new AtomicPublish(new DirectoryStore(run)).file("", KeptInputs.CONFIG, json);
+    }
+
+    /** Renames a folder that is in the way of a copy. It may be the user's, so it is not deleted. */
+    public static void setAside(Path folder) throws IOException {
+        Path aside = Files.createTempDirectory(folder.getParent(), folder.getFileName() + ".replaced-");
+        Files.move(folder, aside, StandardCopyOption.REPLACE_EXISTING);
+        LoggerFactory.getLogger(StartCopy.class).warn("{} is not of this run, and was renamed to {}", folder, aside);
+    }
+
+    private static String stamp(Path folder, ModelSpec model) throws IOException {
+        try (ModelImport weights = ModelImport.open(folder, model.base())) {
+            return weights.stamp();
+        }
+    }
+
+    /** The starts of the runs beside this one. Pipelines and {@code steel finetune} have their runs one level deeper. */
+    private static List<Path> neighbours(Path dir) {
+        Path run = dir.toAbsolutePath().normalize();
+        Path parent = run.getParent();
+        Stream<Path> cousins =
+                children(parent == null ? null : parent.getParent()).map(other -> other.resolve(run.getFileName()));
+        return Stream.concat(children(parent), cousins)
+                .filter(other -> !other.equals(run) && Files.isRegularFile(other.resolve(StartOrigin.FILE)))
+                .map(other -> other.resolve(KeptInputs.START))
+                .filter(start -> Files.isDirectory(start, LinkOption.NOFOLLOW_LINKS))
+                .toList();
+    }
+
+    /** Empty for a folder that cannot be listed. */
+    private static Stream<Path> children(Path folder) {
+        try {
+            return folder == null ? Stream.empty() : Disk.list(folder).stream();
+        } catch (IOException | UncheckedIOException notReadable) {
+            return Stream.empty();
+        }
+    }
+
+    /** The link is compared rather than its source, which may be deleted or replaced meanwhile. */
+    private static boolean linkedToEqual(Path file, List<Path> neighbours, Path link) throws IOException {
+        if (!file.toString().endsWith(".safetensors")) {
+            return false;
+        }
+        for (Path start : neighbours) {
+            Path other = start.resolve(file.getFileName());
+            if (other.toFile().length() == Files.size(file) && FileCopies.linked(other, link)) {
+                if (Files.isRegularFile(link, LinkOption.NOFOLLOW_LINKS)
+                        && Files.getOwner(link).equals(Files.getOwner(link.getParent()))
+                        && Files.mismatch(file, link) < 0) {
+                    return true;
+                }
+                Files.delete(link);
+            }
+        }
+        return false;
+    }
+}

@@ -1,0 +1,94 @@
+package org.steelworks.ops.run.files;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Optional;
+import org.steelworks.checkpoint.huggingface.ModelUsage;
+import org.steelworks.core.hub.HubName;
+import org.steelworks.core.hub.HubPart;
+import org.steelworks.core.hub.StepName;
+import org.steelworks.core.s3.S3Cache;
+import org.steelworks.core.spec.ExamplesSpec;
+import org.steelworks.core.spec.ModelSource;
+import org.steelworks.data.finetune.example.TemplateRule;
+import org.steelworks.eval.inference.ModelFolder;
+import org.steelworks.eval.inference.TrainedPrompt;
+import org.steelworks.ops.remote.hub.RepositoryFiles;
+import org.steelworks.text.chat.ChatTemplate;
+import org.steelworks.text.tokens.ChatTemplateText;
+import org.steelworks.text.tokens.InvalidTokenizer;
+
+/**
+ * The model that a fine-tuning run begins with. Blocks on the disk.
+ *
+ * @param tokenizer the folder that the recipe names, or else the one that lies with the model
+ * @param template the chat template that the model is used with
+ * @param generation its generation settings; null where it was pretrained here and has none
+ */
+public record StartingModel(
+        ModelSource model, Path tokenizer, Optional<ChatTemplateText> template, ObjectNode generation) {
+    /** Reads what lies with the weights. */
+    public static StartingModel of(ModelSource model) throws IOException {
+        Path named = model.tokenizer() == null ? null : Path.of(model.tokenizer());
+        Path init = StepName.folderOf(Path.of(model.init()));
+        boolean downloaded =
+                HubName.ofSnapshot(init).isPresent() || S3Cache.ofProcess().holds(init);
+        if (downloaded && !RepositoryFiles.usable(init, HubPart.MODEL)) {
+            // recipes are read, and examples shown, before the weights are downloaded
+            Path tokenizer = named == null ? init : named;
+            return new StartingModel(model, tokenizer, ChatTemplateText.in(tokenizer), ModelUsage.generationOf(init));
+        }
+        try (ModelFolder folder = ModelFolder.describe(init)) {
+            Path tokenizer = Optional.ofNullable(named)
+                    .or(folder::tokenizer)
+                    .orElseThrow(() -> new InvalidTokenizer(
+                            "model.init " + model.init() + " has no tokenizer: name its folder with model.tokenizer"));
+            TrainedPrompt trained = TrainedPrompt.of(folder, named).orElse(null);
+            if (trained != null) {
+                return new StartingModel(model, tokenizer, Optional.of(trained.template()), trained.generation());
+            }
+            Path files = folder.huggingFace().orElse(null);
+            return new StartingModel(
+                    model,
+                    tokenizer,
+                    ChatTemplateText.in(tokenizer),
+                    files == null ? null : ModelUsage.generationOf(files));
+        }
+    }
+
+    /**
+     * The value of {@code data.template} for a recipe that does not give it.
+     *
+     * @param model without {@code init} where an earlier stage will pretrain it
+     */
+    static String defaultTemplate(ModelSource model) {
+        try {
+            if (model.init() != null) {
+                StartingModel start = of(model);
+                return defaultTemplate(start.template(), start.tokenizer());
+            }
+            if (model.tokenizer() == null) {
+                return ExamplesSpec.QWEN;
+            }
+            Path tokenizer = Path.of(model.tokenizer());
+            return defaultTemplate(ChatTemplateText.in(tokenizer), tokenizer);
+        } catch (IOException e) {
+            // a recipe may name a tokenizer that is not there yet; the run reads the same files and reports what is
+            // wrong
+            return ExamplesSpec.QWEN;
+        }
+    }
+
+    private static String defaultTemplate(Optional<ChatTemplateText> own, Path tokenizer) throws IOException {
+        if (own.isPresent() || RepositoryFiles.usable(tokenizer, HubPart.TOKENIZER)) {
+            return TemplateRule.defaultName(own, tokenizer);
+        }
+        // A hub model's vocabulary is not downloaded yet, but this file lists its special tokens.
+        String config = Files.readString(tokenizer.resolve("tokenizer_config.json"));
+        return config.contains(ChatTemplate.START) && config.contains(ChatTemplate.END)
+                ? ExamplesSpec.QWEN
+                : ExamplesSpec.PLAIN;
+    }
+}

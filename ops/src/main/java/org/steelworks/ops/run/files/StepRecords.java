@@ -1,0 +1,26 @@
+package org.steelworks.ops.run.files;
+
+import org.steelworks.core.generation.Decision;
+import org.steelworks.core.ledger.StepRecord;
+import org.steelworks.core.spec.ObjectiveSpec;
+import org.steelworks.data.plan.FeedPlan;
+import org.steelworks.data.plan.SampleRange;
+import org.steelworks.gpu.objective.StepFigures;
+
+/** What the ledger says of a decided step. */
+public final class StepRecords {
+    private StepRecords() {}
+
+    /** @param objective of the run; null for plain text */
+    public static StepRecord of(Decision decision, FeedPlan feed, ObjectiveSpec objective) {
+        SampleRange samples = feed.step(decision.step());
+        return new StepRecord(
+                decision.step(),
+                decision.apply() ? StepRecord.Outcome.APPLIED : StepRecord.Outcome.SKIPPED,
+                decision.gradientDigest(),
+                decision.weightsDigest(),
+                samples.first(),
+                samples.end(),
+                StepFigures.answers(objective, decision.figures()));
+    }
+}

@@ -1,0 +1,45 @@
+package org.steelworks.ops.run.files;
+
+import java.util.Set;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import org.steelworks.core.digest.Sha256;
+
+/**
+ * Names an upload in the store. Both parts are hexadecimal digits, so they are safe in a path.
+ *
+ * @param space derived from the id of the token that owns the upload
+ * @param id derived from the names and contents of its files
+ */
+public record UploadId(String space, String id) {
+    /** The name of the folder that holds all uploads. */
+    public static final String FOLDER = "uploads";
+
+    public static final String SPACE = "[0-9a-f]{16}";
+    public static final String ID = "[0-9a-f]{32}";
+
+    private static final Pattern IN_PATH = Pattern.compile(FOLDER + "/(" + SPACE + ")/(" + ID + ")");
+
+    public UploadId {
+        if (!space.matches(SPACE) || !isId(id)) {
+            throw new IllegalArgumentException("'" + space + "/" + id + "' is not the name of an upload");
+        }
+    }
+
+    public static boolean isId(String text) {
+        return text.matches(ID);
+    }
+
+    /** The space of the token with this id. */
+    public static String spaceOf(String token) {
+        return Sha256.of(token).substring(0, 16);
+    }
+
+    /** The uploads whose paths occur in a text, such as a recipe. */
+    public static Set<UploadId> in(String text) {
+        return IN_PATH.matcher(text)
+                .results()
+                .map(found -> new UploadId(found.group(1), found.group(2)))
+                .collect(Collectors.toSet());
+    }
+}

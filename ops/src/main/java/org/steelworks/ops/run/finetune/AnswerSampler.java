@@ -1,0 +1,124 @@
+package org.steelworks.ops.run.finetune;
+
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import org.steelworks.checkpoint.ledger.JsonLinesFile;
+import org.steelworks.checkpoint.store.DirectoryStore;
+import org.steelworks.core.reward.RewardFunction;
+import org.steelworks.core.spec.ObjectiveSpec;
+import org.steelworks.eval.inference.GenerationQueue;
+import org.steelworks.eval.inference.LanguageModel;
+import org.steelworks.eval.inference.TextGenerator;
+import org.steelworks.gpu.generate.Completion;
+import org.steelworks.gpu.generate.Generator;
+import org.steelworks.gpu.generate.Sampling;
+import org.steelworks.text.chat.ChatMessage;
+
+/**
+ * Has a model answer prompts several times each and keeps what is right, for another model to learn from. A prompt's answers are a
+ * line of a file once all of them are judged, so whoever goes on later goes on behind the last line and gets the same answers.
+ */
+public final class AnswerSampler {
+    /** All answers, a line for each prompt. */
+    public static final String ANSWERS = "answers.jsonl";
+
+    /** What a prompt's answers are made with; {@code sampling} has the seed of all. */
+    public record Settings(int completions, int newTokens, Sampling sampling, ObjectiveSpec.Grpo reward) {}
+
+    /** Told after each prompt. */
+    public interface Listener {
+        /** @param line what the file has of the prompt */
+        void answered(long prompts, ObjectNode line);
+    }
+
+    /** Limits the prompts whose answers wait in memory for a long answer to an earlier prompt. */
+    private static final int MAX_PENDING = 64;
+
+    /** A prompt that is not in the file yet, with its finished answers by number. */
+    private record Pending(
+            int number, String row, String asked, int[] prompt, SortedMap<Integer, RewardFunction.Answer> answers) {}
+
+    private final LanguageModel model;
+    private final Settings settings;
+    private final Path tokenizer;
+
+    /** @param tokenizer its folder */
+    public AnswerSampler(LanguageModel model, Path tokenizer, Settings settings) {
+        this.model = model;
+        this.tokenizer = tokenizer;
+        this.settings = settings;
+    }
+
+    /**
+     * Answers prompts that the folder has no line of.
+     *
+     * @param rows JSON with {@code prompt} and {@code answer}
+     */
+    public void write(List<String> rows, Path out, Listener listener) throws IOException {
+        TextGenerator texts = new TextGenerator(model);
+        Set<Integer> ends = texts.chatStops();
+        Deque<Pending> pending = new ArrayDeque<>();
+        try (JsonLinesFile file = JsonLinesFile.open(new DirectoryStore(out), "", ANSWERS);
+                AnswerJudge judge = new AnswerJudge(settings.reward(), tokenizer);
+                GenerationQueue queue = model.queue(settings.completions(), Thread.currentThread()::isInterrupted)) {
+            for (int number = Math.toIntExact(file.lines()); number < rows.size(); number++) {
+                String row = rows.get(number);
+                String asked = RewardRow.of(row)
+                        .prompt()
+                        .orElseThrow(() -> new IllegalArgumentException("a row has no text 'prompt': " + row));
+                int[] prompt = texts.prompt(List.of(new ChatMessage("user", asked)));
+                Pending next = new Pending(number, row, asked, prompt, new TreeMap<>());
+                pending.add(next);
+                for (int i = 0; i < settings.completions(); i++) {
+                    int answer = i;
+                    queue.add(prompt, request(number, answer, ends), () -> Generator.TokenListener.ALL, completion -> {
+                        boolean ended = completion.end() == Completion.End.STOP_TOKEN;
+                        next.answers.put(answer, new RewardFunction.Answer(completion.ids(), ended));
+                        appendFinished(pending, judge, file, listener);
+                    });
+                    queue.awaitRoom();
+                }
+                queue.generateWhile(() -> pending.size() >= MAX_PENDING);
+            }
+            queue.finish();
+            file.sync();
+        }
+    }
+
+    private TextGenerator.Settings request(long number, int answer, Set<Integer> ends) {
+        Sampling like = settings.sampling();
+        long seed = (like.seed() * 0x9e3779b97f4a7c15L + number) * 0xbf58476d1ce4e5b9L + answer;
+        return new TextGenerator.Settings(settings.newTokens(), like.withSeed(seed), ends);
+    }
+
+    private void appendFinished(Deque<Pending> pending, AnswerJudge judge, JsonLinesFile file, Listener listener)
+            throws IOException {
+        while (!pending.isEmpty() && pending.peek().answers.size() == settings.completions()) {
+            Pending first = pending.remove();
+            List<RewardFunction.Answer> answers = List.copyOf(first.answers.values());
+            ObjectNode line = line(first.number, first.asked, judge.judge(first.prompt, first.row, answers, () -> {}));
+            file.append(line);
+            listener.answered(first.number + 1L, line);
+        }
+    }
+
+    private static ObjectNode line(long number, String prompt, List<RewardFunction.Judged> judged) {
+        ObjectNode line = JsonNodeFactory.instance.objectNode();
+        line.put("row", number).put("prompt", prompt);
+        ArrayNode answers = line.putArray("answers");
+        judged.forEach(one -> answers.addObject()
+                .put("completion", one.text())
+                .put("verdict", one.verdict().key())
+                .put("reward", one.reward()));
+        return line;
+    }
+}

@@ -1,0 +1,64 @@
+package org.steelworks.ops.run.finetune;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.util.List;
+import org.steelworks.core.spec.EvaluationSpec;
+import org.steelworks.eval.task.reward.AnswerKey;
+import org.steelworks.eval.task.reward.ExactMatch;
+import org.steelworks.eval.task.reward.ExampleReward;
+import org.steelworks.eval.task.reward.RewardRule;
+
+/** The rewards of GRPO, for evaluations of the user's own examples. */
+public final class EvalRewards {
+    private EvalRewards() {}
+
+    /** @throws IllegalArgumentException if the name is not one of {@link EvaluationSpec#REWARDS} */
+    public static ExampleReward named(String name) {
+        if (!EvaluationSpec.REWARDS.contains(name)) {
+            throw new IllegalArgumentException(
+                    "there is no reward '" + name + "'; use one of " + String.join(", ", EvaluationSpec.REWARDS));
+        }
+        return name.equals(EvaluationSpec.EXACT) ? new ExactMatch() : new BuiltIn(name, RewardRule.named(name));
+    }
+
+    /** A reward program, which starts with the first answer and runs until the reward is closed. */
+    public static ExampleReward program(List<String> command) {
+        return new Program(String.join(" ", command), new RewardProgram(command, RewardProgram.LIMIT, false));
+    }
+
+    private record BuiltIn(String name, RewardRule rule) implements ExampleReward {
+        @Override
+        public String problem(ObjectNode row) {
+            return new RewardKeys(name, rule).problem(row);
+        }
+
+        @Override
+        public double of(ObjectNode row, String answer) {
+            AnswerKey key = new RewardRow(row).key().orElseThrow();
+            AnswerKey canonical = new AnswerKey(rule.canonical(key).orElse(key.answer()), key.options());
+            return rule.find(answer, key)
+                            .filter(found -> rule.isRight(found, key) || rule.isRight(found, canonical))
+                            .isPresent()
+                    ? 1
+                    : 0;
+        }
+    }
+
+    private record Program(String name, RewardProgram program) implements ExampleReward {
+        @Override
+        public String problem(ObjectNode row) {
+            return "";
+        }
+
+        @Override
+        public double of(ObjectNode row, String answer) {
+            RewardRow fields = new RewardRow(row);
+            return program.reward(fields.line(fields.prompt().orElse(""), answer), () -> {});
+        }
+
+        @Override
+        public void close() {
+            program.close();
+        }
+    }
+}

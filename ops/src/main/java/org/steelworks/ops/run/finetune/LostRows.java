@@ -1,0 +1,63 @@
+package org.steelworks.ops.run.finetune;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.steelworks.core.io.Disk;
+import org.steelworks.core.spec.RunSpec;
+import org.steelworks.data.shard.format.InvalidShard;
+import org.steelworks.ops.run.data.RunData;
+import org.steelworks.ops.run.files.FolderRecipe;
+
+/**
+ * Keeps a run that has begun from getting other rows. Its rows may be missing, such as on a standby node that took over before it
+ * had copied them. Rows that are encoded again are kept only if they give the run's recipe digest.
+ */
+final class LostRows {
+    private static final String REMAINS = TuningRun.FOLDER + ".old";
+
+    /** Writes the rows into the run's folder. */
+    interface Encoding {
+        void run() throws IOException;
+    }
+
+    private LostRows() {}
+
+    /** Encodes the rows of a run. Where that fails for a run that has begun, what was left of its rows stays. */
+    static void guard(RunSpec spec, Path dir, Encoding encoding) throws IOException {
+        String digest = FolderRecipe.digest(dir);
+        if (digest == null || FolderRecipe.steps(dir) == 0) {
+            encoding.run();
+            return;
+        }
+        Path rows = dir.resolve(TuningRun.FOLDER);
+        Path remains = dir.resolve(REMAINS);
+        if (Files.exists(rows) && !Files.exists(remains)) {
+            Files.move(rows, remains);
+        }
+        try {
+            encoding.run();
+            if (!hasDigest(spec, dir, digest)) {
+                throw new IOException(
+                        rows + " is missing or incomplete, and encoding the examples again gives other rows"
+                                + " than the run began with: the files, the model or the version of Steelworks changed."
+                                + " Restore that folder, or start the run in another folder");
+            }
+        } catch (IOException | RuntimeException e) {
+            Disk.delete(rows);
+            if (Files.exists(remains)) {
+                Files.move(remains, rows);
+            }
+            throw e;
+        }
+        Disk.delete(remains);
+    }
+
+    private static boolean hasDigest(RunSpec spec, Path dir, String digest) throws IOException {
+        try {
+            return digest.equals(RunData.recipeDigestOf(TuningRun.read(spec, dir), dir));
+        } catch (InvalidShard changed) {
+            return false;
+        }
+    }
+}

@@ -1,0 +1,154 @@
+package org.steelworks.ops.run.finetune;
+
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.List;
+import org.steelworks.checkpoint.huggingface.ModelCard;
+import org.steelworks.checkpoint.huggingface.ModelExport;
+import org.steelworks.checkpoint.huggingface.ModelLicence;
+import org.steelworks.checkpoint.huggingface.ModelUsage;
+import org.steelworks.core.digest.Digest128;
+import org.steelworks.core.digest.DigestStream;
+import org.steelworks.core.example.RowScorer;
+import org.steelworks.core.io.Disk;
+import org.steelworks.core.spec.RunSpec;
+import org.steelworks.core.spec.TrainSpec;
+import org.steelworks.core.tensor.DType;
+import org.steelworks.data.finetune.example.RowsReport;
+import org.steelworks.eval.inference.ModelFolder;
+
+/**
+ * Gives the rows of a DPO run the scores of its reference model. A CPU run computes them in this process. A GPU run encodes its
+ * examples twice: first to list the pairs for the GPU nodes, and then with their scores. Blocks on the disk.
+ */
+public final class ReferencePass {
+    /** In the run's folder, until the rows are made. */
+    static final String FOLDER = "reference.pass";
+
+    private static final String SCORES = "scores";
+
+    /**
+     * What the GPU nodes have to score.
+     *
+     * @param model a Hugging Face folder
+     * @param file has the tokens of all pairs, which are equally long
+     * @param digest of that file
+     */
+    public record Pairs(Path model, Path file, long count, Digest128 digest) {
+        /** Where their {@link ScoreFile} is. */
+        public Path scores() {
+            return file.resolveSibling(SCORES);
+        }
+    }
+
+    /** Pairs whose scores are all saved with this key. */
+    public record Scored(Pairs pairs, Digest128 key) {}
+
+    /** The rows cannot be made before these pairs are scored. */
+    public static final class ScoresMissing extends IOException {
+        private static final long serialVersionUID = 1L;
+
+        private final transient Pairs pairs;
+
+        ScoresMissing(Pairs pairs) {
+            super("the reference model has not scored " + pairs.file() + " yet");
+            this.pairs = pairs;
+        }
+
+        public Pairs pairs() {
+            return pairs;
+        }
+    }
+
+    /** Encodes the examples into a folder. */
+    interface Encoding {
+        RowsReport into(Path out, RowScorer reference) throws IOException;
+    }
+
+    private final Path folder;
+    private final Encoding encoding;
+
+    ReferencePass(Path run, Encoding encoding) throws IOException {
+        this.folder = Files.createDirectories(run.resolve(FOLDER));
+        this.encoding = encoding;
+    }
+
+    /** @param scored null before the GPU nodes have scored the pairs */
+    RowsReport write(RunSpec spec, Path model, Scored scored, Path out) throws IOException {
+        if (scored != null) {
+            return writeScored(scored, out);
+        }
+        if (spec.train().device() == TrainSpec.Device.CUDA) {
+            throw new ScoresMissing(list(model));
+        }
+        try (ReferenceScorer reference = new ReferenceScorer(ReferenceScorer.Settings.of(spec), model);
+                SavedScores scores = new SavedScores(folder.resolve(SCORES), reference, reference.identity())) {
+            return encoding.into(out, scores);
+        }
+    }
+
+    private Pairs list(Path model) throws IOException {
+        // standby nodes do not copy .tmp files
+        Path file = folder.resolve("pairs.tmp");
+        Path unscored = folder.resolve("rows.tmp");
+        Disk.delete(file);
+        Disk.delete(unscored);
+        DigestStream digest = new DigestStream();
+        try (FileChannel out = FileChannel.open(file, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
+            PairScorer listing = new PairScorer() {
+                @Override
+                double[] scorePair(long number, int[] tokens) throws IOException {
+                    digest.put(bytes(tokens));
+                    Disk.write(out, bytes(tokens));
+                    return new double[2];
+                }
+            };
+            encoding.into(Files.createDirectory(unscored), listing);
+            Disk.delete(unscored);
+            return new Pairs(portable(model), file, listing.pairs(), digest.digest());
+        }
+    }
+
+    /** A checkpoint or an adapter is exported without rounding, so that other nodes need only one folder. */
+    private Path portable(Path model) throws IOException {
+        if (TuningStart.isWholeModel(model)) {
+            return model;
+        }
+        Path exports = folder.resolve("export.tmp");
+        Disk.delete(exports);
+        Path copy = Files.createDirectory(exports).resolve("model");
+        try (ModelFolder opened = ModelFolder.open(model)) {
+            ModelCard card = new ModelCard("reference", List.of(opened.origin()), List.of(), ModelLicence.NONE);
+            new ModelExport(
+                            new ModelExport.Settings(DType.F32, ModelExport.DEFAULT_SHARD_BYTES, null, card),
+                            ModelUsage.PRETRAINED)
+                    .export(opened.spec(), opened.source(), copy);
+        }
+        return copy;
+    }
+
+    private RowsReport writeScored(Scored scored, Path out) throws IOException {
+        DigestStream digest = new DigestStream();
+        try (ScoreFile file = new ScoreFile(scored.pairs().scores())) {
+            RowsReport rows = encoding.into(out, new PairScorer() {
+                @Override
+                double[] scorePair(long number, int[] tokens) throws IOException {
+                    digest.put(bytes(tokens));
+                    return number >= scored.pairs().count()
+                            ? new double[2]
+                            : file.get(number, scored.key())
+                                    .orElseThrow(
+                                            () -> new IOException(scored.pairs().scores() + " is damaged"));
+                }
+            });
+            if (!digest.digest().equals(scored.pairs().digest())) {
+                throw new IOException("the example files changed while the reference model scored them:"
+                        + " resume the run to score them again");
+            }
+            return rows;
+        }
+    }
+}

@@ -1,0 +1,99 @@
+package org.steelworks.ops.run.finetune;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.Arrays;
+import org.steelworks.core.digest.Digest128;
+import org.steelworks.core.digest.DigestStream;
+import org.steelworks.core.example.RowScorer;
+import org.steelworks.core.generation.Arithmetic;
+import org.steelworks.core.model.ParameterTable;
+import org.steelworks.core.spec.RunSpec;
+import org.steelworks.core.spec.TrainSpec;
+import org.steelworks.eval.inference.ModelFolder;
+import org.steelworks.gpu.kernel.DeviceFacts;
+import org.steelworks.gpu.kernel.DeviceSettings;
+import org.steelworks.gpu.kernel.DeviceThread;
+import org.steelworks.gpu.kernel.KernelLibrary;
+import org.steelworks.gpu.model.DeviceVectors;
+import org.steelworks.gpu.model.MicroBatch;
+import org.steelworks.gpu.model.SteelDecoder;
+import org.steelworks.gpu.objective.TokenObjective;
+import org.steelworks.gpu.tensor.FlatVectors;
+import org.steelworks.gpu.tensor.Placement;
+
+/** The reference of a run that learns from pairs, on a device thread of its own. */
+public final class ReferenceScorer implements RowScorer, AutoCloseable {
+    /** How the run's workers compute, so that the reference rounds as the policy will. */
+    public record Settings(TrainSpec.Device device, TrainSpec.Precision precision, int threads) {
+        public static Settings of(RunSpec run) {
+            return new Settings(
+                    run.train().device(), run.train().precision(), run.cluster().threadsPerWorker());
+        }
+    }
+
+    private final DeviceThread device;
+    private final KernelLibrary library;
+    private final SteelDecoder decoder;
+    private final DeviceVectors weights;
+    private final DigestStream identity = new DigestStream();
+
+    /** @param folder of the model */
+    public ReferenceScorer(Settings settings, Path folder) {
+        this.device = DeviceThread.start(Placement.of(settings.device()), new DeviceSettings(settings.threads(), 1));
+        try (ModelFolder model = ModelFolder.open(folder)) {
+            this.library = device.call("open kernels", () -> KernelLibrary.open(Placement.of(settings.device())));
+            this.decoder = device.call(
+                    "open the reference",
+                    () -> new SteelDecoder(library, ParameterTable.of(model.spec()), settings.precision()));
+            this.weights = device.call("load the reference", () -> {
+                try {
+                    FlatVectors loaded = model.weights();
+                    loaded.buffers().forEach(buffer -> identity.put(buffer.duplicate()));
+                    identity.put(StandardCharsets.UTF_8.encode(model.spec() + " " + settings + " " + Arithmetic.NEWEST
+                            + " " + DeviceFacts.items(library)));
+                    return decoder.bind(loaded);
+                } catch (IOException e) {
+                    throw new UncheckedIOException(e);
+                }
+            });
+        } catch (IOException e) {
+            device.close();
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    /** A digest of the model and of this device's fingerprint. */
+    public Digest128 identity() {
+        return identity.digest();
+    }
+
+    /** Each pair has a pass of its own, as in training, so the policy's first values have the same bits. */
+    @Override
+    public double[] score(int[] rows, int count) {
+        return device.call("score rows", () -> {
+            int width = rows.length / count;
+            double[] sums = new double[count];
+            for (int row = 0; row < count; row += 2) {
+                MicroBatch pair = MicroBatch.ofRows(Arrays.copyOfRange(rows, row * width, (row + 2) * width), 2);
+                TokenObjective.Seen seen = decoder.seen(pair.inGroups(2), weights, () -> false);
+                sums[row] = seen.sum(0);
+                sums[row + 1] = seen.sum(1);
+            }
+            return sums;
+        });
+    }
+
+    @Override
+    public void close() {
+        device.call("close the reference", () -> {
+            weights.close();
+            decoder.close();
+            library.close();
+            return null;
+        });
+        device.close();
+    }
+}

@@ -1,0 +1,54 @@
+package org.steelworks.ops.run.finetune;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.util.List;
+import java.util.Optional;
+import org.steelworks.core.spec.ObjectiveSpec;
+import org.steelworks.data.finetune.example.AnswerKeyRule;
+import org.steelworks.eval.task.reward.RewardRule;
+
+/**
+ * Whether a run's reward can read the answers that its prompts come with: a rule that cannot would reward nothing, for as long as the
+ * run takes.
+ */
+record RewardKeys(String name, RewardRule rule) implements AnswerKeyRule {
+    /** The rule for a run's reward; a program of the user's knows itself what it reads. */
+    static AnswerKeyRule of(ObjectiveSpec objective) {
+        return of(objective.grpo());
+    }
+
+    /** @param grpo null for other kinds of run */
+    static AnswerKeyRule of(ObjectiveSpec.Grpo grpo) {
+        return grpo == null || !grpo.command().isEmpty()
+                ? AnswerKeyRule.NONE
+                : new RewardKeys(grpo.reward(), RewardRule.named(grpo.reward()));
+    }
+
+    @Override
+    public String problem(JsonNode row) {
+        Optional<String> fault = row.path("answer").isContainerNode()
+                ? Optional.of("it is a list or an object, and not one value")
+                : new RewardRow((ObjectNode) row)
+                        .key()
+                        .map(rule::fault)
+                        .orElseGet(() -> Optional.of("it has no field 'answer', which answers are compared with"));
+        return fault.map(why -> "the reward " + name + " cannot read the answer of this prompt: " + why
+                        + ". Fix the row, or choose another reward")
+                .orElse("");
+    }
+
+    @Override
+    public List<String> inputs(JsonNode row) {
+        return name.startsWith("choice") ? new RewardRow((ObjectNode) row).optionFields() : List.of();
+    }
+
+    @Override
+    public ObjectNode stored(ObjectNode row) {
+        return new RewardRow(row)
+                .key()
+                .flatMap(rule::canonical)
+                .map(answer -> row.deepCopy().put(RewardRow.CANONICAL, answer))
+                .orElse(row);
+    }
+}

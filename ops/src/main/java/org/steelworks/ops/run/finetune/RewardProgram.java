@@ -1,0 +1,219 @@
+package org.steelworks.ops.run.finetune;
+
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStreamReader;
+import java.io.InterruptedIOException;
+import java.io.OutputStream;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import org.steelworks.core.io.ChildProcess;
+import org.steelworks.core.reward.RewardFailed;
+import org.steelworks.ops.platform.machine.NodeTokens;
+import org.steelworks.ops.remote.s3.S3Credentials;
+
+/**
+ * A user's program that gives rewards: one line in, one number out. It may end after each answer, or stay and be asked line by
+ * line. What it says on standard error is kept for the message of its failure. One thread at a time.
+ */
+final class RewardProgram implements AutoCloseable {
+    /** Least time that the program may be silent while it owes an answer. A line on standard error starts the time again. */
+    static final Duration LIMIT = Duration.ofMinutes(1);
+
+    /** The program may be silent this many times as long as its slowest answer took. */
+    private static final int SLOWEST_FACTOR = 10;
+
+    private static final int TRIES = 3;
+    private static final long BEAT_MS = 500;
+
+    private final List<String> command;
+    private final Duration limit;
+    private final boolean confined;
+    private final ExecutorService thread = Executors.newCachedThreadPool(task -> {
+        Thread started = new Thread(task, "steel-reward");
+        started.setDaemon(true);
+        return started;
+    });
+    private ChildProcess process;
+    private BufferedReader answers;
+    /** Whether the process has answered. */
+    private boolean proven;
+    /** Whether it answers only once its input has ended. */
+    private boolean readsToTheEnd;
+
+    private long slowestNs;
+
+    /** @param confined whether the program must not inherit the node's tokens */
+    RewardProgram(List<String> command, Duration limit, boolean confined) {
+        this.confined = confined;
+        this.command = command;
+        this.limit = limit;
+    }
+
+    /**
+     * The reward that the program gives for a line.
+     *
+     * @param working called now and then while the program thinks
+     * @throws RewardFailed after three tries, with what the program did
+     */
+    double reward(String line, Runnable working) {
+        String failure = "";
+        for (int tried = 0; tried < TRIES; tried++) {
+            try {
+                return number(answer(line, working));
+            } catch (IOException e) {
+                failure = e.getMessage() + said();
+                end();
+            }
+        }
+        throw new RewardFailed("the reward program " + command + " failed " + TRIES + " times on one answer: " + failure
+                + ". It gets one line of JSON on standard input and has to print one number for it; this was the line: "
+                + ChildProcess.shortened(line));
+    }
+
+    private static double number(String answer) throws IOException {
+        try {
+            double number = Double.parseDouble(answer.strip());
+            if (Double.isFinite(number)) {
+                return number;
+            }
+        } catch (NumberFormatException e) {
+            throw new IOException("it printed '" + ChildProcess.shortened(answer) + "', which is not a number", e);
+        }
+        throw new IOException("it printed " + answer.strip() + ", which is not a finite number");
+    }
+
+    private String answer(String line, Runnable working) throws IOException {
+        boolean before = proven;
+        String answer = ask(line, working);
+        if (answer == null && before) {
+            // it ends after some answers: the next one gets this line
+            end();
+            answer = ask(line, working);
+        }
+        if (answer == null) {
+            throw new IOException("it ended without a number" + exitCode());
+        }
+        proven = true;
+        return answer;
+    }
+
+    /** @return null where the program ended instead */
+    private String ask(String line, Runnable working) throws IOException {
+        if (process == null) {
+            start();
+        }
+        OutputStream input = process.stdin();
+        BufferedReader output = answers;
+        boolean last = readsToTheEnd;
+        CompletableFuture<String> asked =
+                CompletableFuture.supplyAsync(() -> exchange(input, output, line, last), thread);
+        long allowedNs = Math.max(limit.toNanos(), SLOWEST_FACTOR * slowestNs);
+        long askedNs = System.nanoTime();
+        long heardNs = askedNs;
+        long lines = process.errorLines();
+        while (true) {
+            try {
+                String answer = asked.get(BEAT_MS, TimeUnit.MILLISECONDS);
+                slowestNs = Math.max(slowestNs, System.nanoTime() - askedNs);
+                return answer;
+            } catch (TimeoutException e) {
+                tell(working);
+                if (process.errorLines() != lines) {
+                    lines = process.errorLines();
+                    heardNs = System.nanoTime();
+                } else if (System.nanoTime() - heardNs > allowedNs) {
+                    readsToTheEnd = !readsToTheEnd;
+                    throw new IOException(
+                            "it printed nothing within " + TimeUnit.NANOSECONDS.toSeconds(allowedNs)
+                                    + " s (a program that needs longer must write progress lines to standard error)",
+                            e);
+                }
+            } catch (ExecutionException e) {
+                throw new IOException(
+                        "communication with it failed: " + e.getCause().getMessage(), e);
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+                throw new IOException("interrupted while waiting for it", e);
+            }
+        }
+    }
+
+    /** Whoever gives up ends the program: its answer would be taken for that to the next line. */
+    private void tell(Runnable working) {
+        try {
+            working.run();
+        } catch (RuntimeException e) {
+            end();
+            throw e;
+        }
+    }
+
+    private static String exchange(OutputStream input, BufferedReader output, String line, boolean last) {
+        try {
+            input.write((line + "\n").getBytes(StandardCharsets.UTF_8));
+            input.flush();
+            if (last) {
+                input.close();
+            }
+        } catch (IOException e) {
+            // it did not read on, and may have answered nevertheless
+            return read(output);
+        }
+        return read(output);
+    }
+
+    private static String read(BufferedReader output) {
+        try {
+            return output.readLine();
+        } catch (IOException e) {
+            return null;
+        }
+    }
+
+    private void start() throws IOException {
+        ProcessBuilder builder = new ProcessBuilder(command);
+        // a number that waits in a buffer of Python's would never come
+        builder.environment().put("PYTHONUNBUFFERED", "1");
+        if (confined) {
+            S3Credentials.removeFrom(builder.environment());
+            NodeTokens.removeFrom(builder.environment());
+        }
+        try {
+            process = ChildProcess.start(builder);
+        } catch (IOException e) {
+            throw new IOException("it cannot be started: " + e.getMessage(), e);
+        }
+        proven = false;
+        answers = new BufferedReader(new InputStreamReader(process.stdout(), StandardCharsets.UTF_8));
+    }
+
+    private String exitCode() throws InterruptedIOException {
+        return process.waitFor(Duration.ofSeconds(1)) ? ", exit code " + process.waitFor() : "";
+    }
+
+    private String said() {
+        String words = process == null ? "" : process.tail();
+        return words.isEmpty() ? "" : "; its last output: " + words;
+    }
+
+    private void end() {
+        if (process != null) {
+            process.kill();
+            process = null;
+        }
+    }
+
+    @Override
+    public void close() {
+        end();
+        thread.shutdownNow();
+    }
+}

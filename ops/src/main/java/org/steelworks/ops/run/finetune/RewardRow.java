@@ -1,0 +1,109 @@
+package org.steelworks.ops.run.finetune;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.core.json.JsonWriteFeature;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.json.JsonMapper;
+import com.fasterxml.jackson.databind.node.NullNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.steelworks.eval.task.answer.ChoiceItem;
+import org.steelworks.eval.task.reward.AnswerKey;
+
+/** The row of a prompt's file, as far as rewards need it: {@code answer}, or the columns of Steel-LLM's own tables. */
+record RewardRow(ObjectNode fields) {
+    /** Plain ASCII, so that a program reads the same whatever encoding it expects. */
+    private static final JsonMapper JSON =
+            JsonMapper.builder().enable(JsonWriteFeature.ESCAPE_NON_ASCII).build();
+
+    private static final List<String> OPTIONS = List.of("choice_list", "options", "choices");
+
+    /**
+     * The field with the canonical spelling of the answer. It is added when a run's rows are made, so runs that were stored without
+     * it keep their rewards.
+     */
+    static final String CANONICAL = "steelworks_canonical_answer";
+
+    /** @throws IllegalArgumentException where the text is no JSON object */
+    static RewardRow of(String json) {
+        try {
+            if (JSON.readTree(json) instanceof ObjectNode fields) {
+                return new RewardRow(fields);
+            }
+            throw new IllegalArgumentException("the row is not a JSON object: " + json);
+        } catch (JsonProcessingException e) {
+            throw new IllegalArgumentException("the row is not valid JSON: " + e.getOriginalMessage(), e);
+        }
+    }
+
+    private JsonNode answer() {
+        return Stream.of(
+                        fields.path("answer"),
+                        fields.path("reward_model").path("ground_truth"),
+                        fields.path("ground_truth"))
+                .filter(JsonNode::isValueNode)
+                .filter(value -> !value.isNull())
+                .findFirst()
+                .orElse(NullNode.getInstance());
+    }
+
+    /** What a rule compares answers with; empty where the row has no answer. */
+    Optional<AnswerKey> key() {
+        JsonNode answer = answer();
+        return answer.isNull() ? Optional.empty() : Optional.of(new AnswerKey(answer.asText(), options()));
+    }
+
+    /** The key in its canonical spelling, if that differs. */
+    Optional<AnswerKey> canonicalKey() {
+        return Optional.ofNullable(fields.path(CANONICAL).textValue()).map(answer -> new AnswerKey(answer, options()));
+    }
+
+    /** The paths of the fields that hold the options. */
+    List<String> optionFields() {
+        return Stream.concat(OPTIONS.stream().map(name -> "extra_info." + name), OPTIONS.stream())
+                .filter(path -> at(path).isArray())
+                .findFirst()
+                .map(List::of)
+                .orElse(
+                        ChoiceItem.LETTERS.stream()
+                                        .allMatch(letter -> at(letter).isValueNode())
+                                ? ChoiceItem.LETTERS
+                                : List.of());
+    }
+
+    private JsonNode at(String path) {
+        return fields.at("/" + path.replace('.', '/'));
+    }
+
+    private List<String> options() {
+        List<String> paths = optionFields();
+        return paths.size() == 1
+                ? texts(at(paths.get(0)))
+                : paths.stream().map(path -> at(path).asText()).toList();
+    }
+
+    private static List<String> texts(JsonNode array) {
+        List<String> texts = new ArrayList<>();
+        array.forEach(text -> texts.add(text.asText()));
+        return texts;
+    }
+
+    /** The prompt as its file has it; empty where that is not one text. */
+    Optional<String> prompt() {
+        return Optional.of(fields.path("prompt")).filter(JsonNode::isTextual).map(JsonNode::asText);
+    }
+
+    /** What a program is told of an answer: one line, all fields of the row among it. */
+    String line(String prompt, String completion) {
+        ObjectNode line = fields.deepCopy();
+        line.put("prompt", prompt).put("completion", completion).set("answer", answer());
+        try {
+            return JSON.writeValueAsString(line);
+        } catch (JsonProcessingException e) {
+            throw new IllegalStateException("a row cannot be written", e);
+        }
+    }
+}

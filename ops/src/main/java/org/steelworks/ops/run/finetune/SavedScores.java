@@ -1,0 +1,40 @@
+package org.steelworks.ops.run.finetune;
+
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import org.steelworks.core.digest.Digest128;
+import org.steelworks.core.example.RowScorer;
+
+/** Saves the scores of a reference pass as they come, so that a pass that was killed does not compute them again. */
+final class SavedScores extends PairScorer implements Closeable {
+    private final ScoreFile file;
+    private final RowScorer scorer;
+    private final Digest128 identity;
+
+    /** @param identity of all that the scores depend on besides the rows */
+    SavedScores(Path path, RowScorer scorer, Digest128 identity) throws IOException {
+        this.file = new ScoreFile(path);
+        this.scorer = scorer;
+        this.identity = identity;
+    }
+
+    @Override
+    double[] scorePair(long number, int[] tokens) throws IOException {
+        Digest128 key = Digest128.combine(List.of(identity, Digest128.of(bytes(tokens))));
+        Optional<double[]> saved = file.get(number, key);
+        if (saved.isPresent()) {
+            return saved.get();
+        }
+        double[] scores = scorer.score(tokens, 2);
+        file.put(number, key, scores);
+        return scores;
+    }
+
+    @Override
+    public void close() throws IOException {
+        file.close();
+    }
+}

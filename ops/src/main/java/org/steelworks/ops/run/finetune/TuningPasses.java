@@ -1,0 +1,63 @@
+package org.steelworks.ops.run.finetune;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Collectors;
+import org.steelworks.core.spec.ExamplesSpec;
+import org.steelworks.core.spec.ExamplesSpec.Source;
+import org.steelworks.core.spec.RunSpec;
+import org.steelworks.data.finetune.example.ExampleRows;
+import org.steelworks.ops.run.data.SourcePasses;
+
+/** How often a fine-tuning run reads each of its files. */
+public final class TuningPasses {
+    /** Above this number of rows, counting them would delay a command. */
+    private static final long MANY_ROWS = 100_000;
+
+    private TuningPasses() {}
+
+    /** Before the rows are made. Empty where the files cannot be read here. Blocks on the disk. */
+    public static SourcePasses estimated(RunSpec run, Workload workload) {
+        if (!workload.samples().isEmpty()) {
+            return of(run, workload.samples());
+        }
+        ExamplesSpec examples = run.examples();
+        boolean even = examples.train().size() == 1 || Source.concatenated(examples.train());
+        try {
+            if (even && examples.epochs() > 0 && ExampleRows.count(examples, MANY_ROWS) == MANY_ROWS) {
+                return new SourcePasses(examples.train().stream()
+                        .map(source -> new SourcePasses.Passes(source.path(), 0, examples.epochs()))
+                        .toList());
+            }
+            return of(
+                    run,
+                    ExampleRows.countEach(examples).stream()
+                            .map(rows -> Math.round(rows * (1 - examples.validationShare())))
+                            .toList());
+        } catch (IOException e) {
+            // the run reads the same files, and reports its passes or what is wrong with them
+            return new SourcePasses(List.of());
+        }
+    }
+
+    /** @param samples of each file, or one number for files that were written as one set */
+    static SourcePasses of(RunSpec run, List<Long> samples) {
+        List<Source> files = run.examples().train();
+        long total = samples.stream().mapToLong(Long::longValue).sum();
+        List<SourcePasses.Source> sources = new ArrayList<>();
+        if (samples.size() == files.size()) {
+            for (int i = 0; i < files.size(); i++) {
+                Source file = files.get(i);
+                long size = samples.get(i);
+                sources.add(
+                        new SourcePasses.Source(file.path(), file.hasWeight() ? file.weight() : (double) size, size));
+            }
+        } else {
+            sources.add(new SourcePasses.Source(
+                    files.stream().map(Source::path).collect(Collectors.joining(", ")), 1, total));
+        }
+        return SourcePasses.of(
+                TuningRun.steps(run.train(), run.examples(), total), run.train().globalBatch(), sources);
+    }
+}

@@ -1,0 +1,268 @@
+package org.steelworks.ops.run.finetune;
+
+import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.steelworks.checkpoint.store.AtomicPublish;
+import org.steelworks.checkpoint.store.DirectoryStore;
+import org.steelworks.core.generation.Arithmetic;
+import org.steelworks.core.hub.HubName;
+import org.steelworks.core.hub.StepName;
+import org.steelworks.core.io.Disk;
+import org.steelworks.core.recipe.KeptInputs;
+import org.steelworks.core.spec.DataSpec;
+import org.steelworks.core.spec.DataSpec.ShardSource;
+import org.steelworks.core.spec.ExamplesSpec;
+import org.steelworks.core.spec.RunSpec;
+import org.steelworks.core.spec.TrainSpec;
+import org.steelworks.data.finetune.example.ExampleCounts;
+import org.steelworks.data.finetune.example.ExampleRows;
+import org.steelworks.data.finetune.example.RowsProgress;
+import org.steelworks.data.finetune.example.RowsReport;
+import org.steelworks.data.finetune.example.RowsRequest;
+import org.steelworks.eval.inference.TrainedPrompt;
+import org.steelworks.ops.run.data.SourcePasses;
+import org.steelworks.ops.run.files.RunTokenizer;
+import org.steelworks.ops.run.files.SettingsRule;
+import org.steelworks.ops.run.files.StartingModel;
+
+/**
+ * Makes a fine-tuning run one that trains on shards: its examples become rows in the run's folder, once, before the first step.
+ * A pretraining run only gets a copy of its start. Blocks on the disk.
+ */
+public final class TuningRun {
+    /** Folder of the rows in that of the run. */
+    public static final String FOLDER = "examples";
+
+    /** Folder in that of the run that holds the state of {@code dpo.reference: RUN@STEP} until the rows are made. */
+    public static final String REFERENCE_STEP = "reference.step";
+
+    private static final String FILE = "rows.json";
+    private static final ObjectMapper JSON = new ObjectMapper();
+
+    /**
+     * What is kept of the making; paths as they were found.
+     *
+     * @param arithmetic of the stored reference values and of the first chapter; null in folders of earlier releases
+     * @param listedEnds more tokens that end a GRPO answer; a run that was stored without them resumes without them
+     */
+    private record Made(
+            String start,
+            String tokenizer,
+            RowsReport rows,
+            Arithmetic arithmetic,
+            @JsonInclude(JsonInclude.Include.NON_EMPTY) List<Integer> listedEnds) {
+        Made {
+            listedEnds = listedEnds == null ? List.of() : listedEnds;
+        }
+    }
+
+    private TuningRun() {}
+
+    /**
+     * The run with its rows, which are made where the folder has none.
+     *
+     * @param dir folder of the run
+     * @throws IOException that says which example, file or model cannot be used and what to do
+     */
+    public static RunSpec prepared(RunSpec spec, Path dir) throws IOException {
+        return prepared(spec, dir, RowsProgress.NONE, null);
+    }
+
+    /**
+     * The same, and reports how far the encoding is.
+     *
+     * @param scored the answer to an earlier {@link ReferencePass.ScoresMissing}, or null
+     */
+    public static RunSpec prepared(RunSpec spec, Path dir, RowsProgress progress, ReferencePass.Scored scored)
+            throws IOException {
+        if (!spec.kind().trains()) {
+            return spec;
+        }
+        if (!spec.kind().tunes()) {
+            TuningStart.ofPretraining(spec.model(), dir);
+        } else if (!isMade(dir)) {
+            LostRows.guard(spec, dir, () -> make(spec, dir, dir.resolve(FOLDER), progress, scored));
+        }
+        TuningStart.complete(read(spec, dir), dir);
+        return read(spec, dir);
+    }
+
+    /** The run as it was prepared before. */
+    public static RunSpec read(RunSpec spec, Path dir) throws IOException {
+        if (!spec.kind().tunes()) {
+            return spec.kind().trains() ? TuningStart.asPrepared(spec, dir) : spec;
+        }
+        return with(spec, dir.resolve(FOLDER), made(dir));
+    }
+
+    /** The arithmetic of a prepared run's first chapter. Its fingerprint says the same, but is stored only with a checkpoint. */
+    public static Arithmetic firstArithmetic(RunSpec spec, Path dir) throws IOException {
+        return Objects.requireNonNullElse(spec.kind().tunes() ? made(dir).arithmetic() : null, Arithmetic.V1);
+    }
+
+    private static Made made(Path dir) throws IOException {
+        Path file = dir.resolve(FOLDER).resolve(FILE);
+        try {
+            return JSON.readValue(Files.readAllBytes(file), Made.class);
+        } catch (JsonProcessingException e) {
+            throw new IOException(
+                    file + " cannot be read (" + e.getOriginalMessage()
+                            + "): the run's examples are gone; copy the file"
+                            + " back, or start the run in another folder",
+                    e);
+        }
+    }
+
+    /** Makes a copy of another run's rows name the starting weights and the tokenizer in their new run. */
+    public static void adopt(Path dir) throws IOException {
+        Made made = made(dir);
+        write(
+                dir,
+                new Made(
+                        KeptInputs.start(dir).map(Path::toString).orElse(made.start()),
+                        dir.resolve(RunTokenizer.FOLDER).toString(),
+                        made.rows(),
+                        made.arithmetic(),
+                        made.listedEnds()));
+    }
+
+    private static void write(Path dir, Made made) throws IOException {
+        new AtomicPublish(new DirectoryStore(dir))
+                .file(FOLDER, FILE, JSON.writerWithDefaultPrettyPrinter().writeValueAsBytes(made));
+    }
+
+    /** Whether a run's folder has its rows. */
+    public static boolean isMade(Path dir) {
+        return Files.isRegularFile(dir.resolve(FOLDER).resolve(FILE));
+    }
+
+    /** The samples of each training set of a prepared run. */
+    public static List<Long> samples(Path dir) throws IOException {
+        return made(dir).rows().train().stream().map(RowsReport.RowSet::samples).toList();
+    }
+
+    /** How often a prepared run reads each of its files. */
+    public static SourcePasses passes(RunSpec spec, Path dir) throws IOException {
+        return TuningPasses.of(spec, samples(dir));
+    }
+
+    /** What a prepared run is made of: a line of counts, then lines about its files and fields; empty for other kinds of run. */
+    public static String examples(RunSpec spec, Path dir) throws IOException {
+        if (!spec.kind().tunes()) {
+            return "";
+        }
+        ExampleCounts counts = made(dir).rows().examples();
+        SourcePasses passes = passes(spec, dir);
+        List<String> details = Stream.of(counts.input().lines(), passes.lines(), passes.warnings())
+                .flatMap(List::stream)
+                .toList();
+        return String.join("; ", counts.lines()) + lateWarning(spec) + "\n"
+                + UntrainedEnd.warning(spec, dir)
+                        .map(found -> line(found) + "\n")
+                        .orElse("") + String.join("\n", details);
+    }
+
+    /** Packing and examples that are left out may make a run shorter than its warm-up, which its files did not show. */
+    private static String lateWarning(RunSpec spec) throws IOException {
+        Optional<SettingsRule.Warning> found =
+                SettingsRule.warmup(spec.train(), spec.train().steps());
+        if (found.isEmpty()
+                || ExampleCount.stepsBelow(spec, spec.train().schedule().warmupSteps())
+                        .isPresent()) {
+            return "";
+        }
+        return "; " + line(found.get());
+    }
+
+    private static String line(SettingsRule.Warning warning) {
+        return "warning: " + warning.key() + ": " + warning.what() + ". " + warning.hint();
+    }
+
+    private static void make(RunSpec spec, Path dir, Path folder, RowsProgress progress, ReferencePass.Scored scored)
+            throws IOException {
+        DirectoryStore store = new DirectoryStore(dir);
+        store.delete(FOLDER);
+        store.makeFolder(FOLDER);
+        StartingModel model = StartingModel.of(spec.model());
+        Path tokenizer = model.tokenizer();
+        RunTokenizer.keep(tokenizer, dir);
+        RowsRequest request = TuningExamples.request(spec, model);
+        ExampleRows.checkTemplate(request);
+        TrainedPrompt prompt = new TrainedPrompt(request.template(), model.generation());
+        prompt.write(dir);
+        Path start = TuningStart.weights(model, dir, spec.objective().grpo() == null ? null : prompt);
+        RowsReport rows;
+        if (keepsReference(spec)) {
+            String named = spec.objective().dpo().reference();
+            Path other = StepName.of(Path.of(named)).isPresent() ? dir.resolve(REFERENCE_STEP) : Path.of(named);
+            rows = new ReferencePass(
+                            dir,
+                            (out, scorer) ->
+                                    ExampleRows.write(request, spec.data().order(), out, scorer, progress))
+                    .write(spec, named.isEmpty() ? start : other, scored, folder);
+        } else {
+            // each step asks the reference itself
+            rows = ExampleRows.write(
+                    request, spec.data().order(), folder, (tokens, count) -> new double[count], progress);
+        }
+        List<Integer> ends = spec.objective().grpo() == null ? List.of() : AnswerJudge.listedEnds(prompt, start);
+        write(dir, new Made(start.toString(), tokenizer.toString(), rows, Arithmetic.NEWEST, ends));
+        Disk.delete(dir.resolve(REFERENCE_STEP));
+        Disk.delete(dir.resolve(ReferencePass.FOLDER));
+    }
+
+    /** Whether a DPO run scores its reference model while it encodes its examples. */
+    public static boolean keepsReference(RunSpec spec) {
+        return spec.objective().dpo() != null && spec.objective().dpo().keepReference();
+    }
+
+    private static RunSpec with(RunSpec spec, Path folder, Made made) {
+        DataSpec data = new DataSpec(
+                sources(folder, made.rows().train()),
+                sources(folder, made.rows().validation()),
+                spec.data().sequenceLength(),
+                spec.data().order());
+        long steps = steps(spec.train(), spec.examples(), made.rows().samples());
+        return spec.withListedEnds(made.listedEnds())
+                .withRows(
+                        KeptInputs.start(folder.getParent())
+                                .map(Path::toString)
+                                .orElseGet(() -> here(made.start(), spec)),
+                        KeptInputs.tokenizer(folder.getParent())
+                                .map(Path::toString)
+                                .orElseGet(() -> here(made.tokenizer(), spec)),
+                        data,
+                        made.rows().sampleLength(),
+                        steps);
+    }
+
+    /** The recorded folder of a hub model moves with the cache, such as to another control node. */
+    private static String here(String recorded, RunSpec spec) {
+        Optional<HubName> name = HubName.ofSnapshot(Path.of(recorded));
+        return Stream.of(spec.model().init(), spec.model().tokenizer())
+                .filter(now -> now != null && name.isPresent() && name.equals(HubName.ofSnapshot(Path.of(now))))
+                .findFirst()
+                .orElse(recorded);
+    }
+
+    private static List<ShardSource> sources(Path folder, List<RowsReport.RowSet> sets) {
+        return sets.stream()
+                .map(set -> new ShardSource(folder.resolve(set.folder()).toString(), set.weight()))
+                .toList();
+    }
+
+    /** Steps that the recipe gives, or those of its passes, the last one rounded up. */
+    static long steps(TrainSpec train, ExamplesSpec examples, long samples) {
+        return examples.epochs() == 0
+                ? train.steps()
+                : Math.max(1, (long) Math.ceil(examples.epochs() * samples / train.globalBatch()));
+    }
+}

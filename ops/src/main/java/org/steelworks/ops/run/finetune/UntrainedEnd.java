@@ -1,0 +1,93 @@
+package org.steelworks.ops.run.finetune;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Optional;
+import java.util.OptionalInt;
+import org.steelworks.checkpoint.format.FormatException;
+import org.steelworks.core.hub.StepName;
+import org.steelworks.core.spec.RunSpec;
+import org.steelworks.data.finetune.example.RowsRequest;
+import org.steelworks.data.finetune.row.InputReport;
+import org.steelworks.eval.inference.ModelFolder;
+import org.steelworks.eval.inference.TrainedPrompt;
+import org.steelworks.ops.run.files.RunTokenizer;
+import org.steelworks.ops.run.files.SettingsRule;
+import org.steelworks.text.tokens.Tokenizer;
+
+/**
+ * The token that ends a run's answers, if the starting model never learnt it. LoRA leaves the output layer frozen, so it cannot
+ * teach that token. Blocks on the disk.
+ *
+ * @param token its text, safe to print
+ * @param evidence what is wrong with its row of the output layer
+ * @param plainWorks whether the end token of the plain format was trained
+ */
+public record UntrainedEnd(String token, String evidence, boolean plainWorks) {
+    /** Checks the starting model of a fine-tuning recipe, with or without LoRA. */
+    public static Optional<UntrainedEnd> of(RunSpec run) throws IOException {
+        RowsRequest request = TuningExamples.request(run);
+        return of(run, new TrainedPrompt(request.template(), null), request.tokenizer());
+    }
+
+    /** The warning for a recipe that has not started; empty also if its weights are not on this machine. */
+    public static Optional<SettingsRule.Warning> warning(RunSpec run) {
+        try {
+            return usesLora(run) && run.model().init() != null ? of(run).map(UntrainedEnd::warning) : Optional.empty();
+        } catch (IOException | FormatException e) {
+            // the run repeats the check, and reports files that it cannot read
+            return Optional.empty();
+        }
+    }
+
+    /** The warning for a run that was just prepared in {@code dir}. */
+    static Optional<SettingsRule.Warning> warning(RunSpec run, Path dir) throws IOException {
+        Path tokenizer = dir.resolve(RunTokenizer.FOLDER);
+        Optional<TrainedPrompt> prompt = usesLora(run) ? TrainedPrompt.insideRun(tokenizer) : Optional.empty();
+        return prompt.isEmpty()
+                ? Optional.empty()
+                : of(run, prompt.get(), Path.of(run.model().tokenizer())).map(UntrainedEnd::warning);
+    }
+
+    private SettingsRule.Warning warning() {
+        return new SettingsRule.Warning(
+                "lora.rank",
+                "LoRA cannot learn the end token " + token
+                        + ", so answers may not stop. The starting model was not trained"
+                        + " on this token: its row of the output layer " + evidence
+                        + ", and LoRA does not change that layer",
+                (plainWorks
+                                ? "Set data.template to plain, which uses the model's own end token"
+                                : "Start from an instruction-tuned model")
+                        + ", or set lora.rank to 0 to train all weights.");
+    }
+
+    private static boolean usesLora(RunSpec run) {
+        return run.kind().tunes() && run.model().spec().hasLora();
+    }
+
+    private static Optional<UntrainedEnd> of(RunSpec run, TrainedPrompt prompt, Path tokenizer) throws IOException {
+        try (ModelFolder model =
+                        ModelFolder.open(StepName.folderOf(Path.of(run.model().init())));
+                Tokenizer words = Tokenizer.open(tokenizer)) {
+            OptionalInt end = prompt.end(words);
+            Optional<String> evidence = end.isEmpty() ? Optional.empty() : evidence(model, end.getAsInt());
+            if (evidence.isEmpty()) {
+                return Optional.empty();
+            }
+            OptionalInt own = words.endOfText();
+            return Optional.of(new UntrainedEnd(
+                    InputReport.visible(words.decode(new int[] {end.getAsInt()}, false)),
+                    evidence.get(),
+                    own.isPresent()
+                            && !own.equals(end)
+                            && evidence(model, own.getAsInt()).isEmpty()));
+        }
+    }
+
+    private static Optional<String> evidence(ModelFolder model, int token) throws IOException {
+        return token < model.spec().vocabSize()
+                ? UntrainedRow.find(model.spec(), model.source(), token)
+                : Optional.of("is missing");
+    }
+}

@@ -1,0 +1,80 @@
+package org.steelworks.ops.run.finetune;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.FloatBuffer;
+import java.util.Optional;
+import org.steelworks.checkpoint.huggingface.WeightSource;
+import org.steelworks.core.model.Parameter;
+import org.steelworks.core.model.ParameterTable;
+import org.steelworks.core.spec.ModelSpec;
+
+/**
+ * Finds out whether a token's row of the output layer was never trained. Tokens that never occur in pretraining all get the same
+ * updates, so their rows end up nearly equal, or near zero. No hidden state can then single out one of them.
+ */
+final class UntrainedRow {
+    /**
+     * Distances count as small below this share of the rows' root mean square distance from their mean. The row nearest to that
+     * of {@code <|im_end|>} is at 0.02 and 0.07 in the base models SmolLM2-135M and 360M, and at 0.15 to 0.19 in the three
+     * SmolLM2 Instruct models. Rounding to bf16 moves a row by less than 0.004 of its length.
+     */
+    private static final double NEAR = 0.1;
+
+    private static final int BUFFER_FLOATS = 1 << 18;
+
+    private UntrainedRow() {}
+
+    /** Reads the output layer once, in pieces. Returns what is wrong with the row, such as "is near zero"; empty if it was trained. */
+    static Optional<String> find(ModelSpec spec, WeightSource weights, int token) throws IOException {
+        Parameter head = ParameterTable.of(spec).find(spec.tied() ? "model.embed_tokens.weight" : "lm_head.weight");
+        int width = spec.hiddenSize();
+        int rows = spec.vocabSize();
+        int rowsPerRead = Math.max(1, BUFFER_FLOATS / width);
+        ByteBuffer buffer =
+                ByteBuffer.allocate(rowsPerRead * width * Float.BYTES).order(ByteOrder.LITTLE_ENDIAN);
+        float[] own = new float[width];
+        weights.read(head, (long) token * width, buffer.limit(width * Float.BYTES));
+        buffer.rewind().asFloatBuffer().get(own);
+
+        // All distances are squared, and measured from the token's row.
+        double nearest = Double.POSITIVE_INFINITY;
+        double total = 0;
+        double[] sums = new double[width];
+        float[] row = new float[width];
+        for (int first = 0; first < rows; first += rowsPerRead) {
+            int count = Math.min(rowsPerRead, rows - first);
+            weights.read(head, (long) first * width, buffer.clear().limit(count * width * Float.BYTES));
+            FloatBuffer values = buffer.rewind().asFloatBuffer();
+            for (int id = first; id < first + count; id++) {
+                values.get(row);
+                double distance = addDifference(row, own, sums);
+                total += distance;
+                nearest = id == token ? nearest : Math.min(nearest, distance);
+            }
+        }
+        double variance = total / rows;
+        double length = 0;
+        for (int i = 0; i < width; i++) {
+            variance -= Math.pow(sums[i] / rows, 2);
+            length += Math.pow(own[i], 2);
+        }
+        double limit = NEAR * NEAR * variance;
+        if (length <= limit) {
+            return Optional.of("is near zero");
+        }
+        return nearest <= limit ? Optional.of("is almost the same as that of another token") : Optional.empty();
+    }
+
+    /** Adds the difference of two rows to {@code sums}, and returns its squared length. */
+    private static double addDifference(float[] row, float[] own, double[] sums) {
+        double squares = 0;
+        for (int i = 0; i < row.length; i++) {
+            double difference = row[i] - own[i];
+            sums[i] += difference;
+            squares += difference * difference;
+        }
+        return squares;
+    }
+}

@@ -1,0 +1,104 @@
+package org.steelworks.ops.run.finetune;
+
+import java.io.IOException;
+import java.util.List;
+import org.steelworks.core.spec.ObjectiveSpec;
+import org.steelworks.core.spec.RunSpec;
+import org.steelworks.core.spec.TrainSpec;
+import org.steelworks.data.finetune.example.RowLengths;
+import org.steelworks.gpu.plan.PacePlan;
+
+/**
+ * The size of a run's micro-batches, for estimates of time and memory.
+ *
+ * @param steps of the run; 0 where they are not known
+ * @param length mean positions of a row after padding to the longest row of its micro-batch
+ * @param longest positions of the longest row that the run is expected to meet
+ * @param validationLength as {@code length}, in validations
+ * @param validationBatches micro-batches of one validation; 0 without validation data
+ * @param computed how much of the padded rows is computed
+ * @param samples of each fine-tuning source; empty where the examples were not encoded
+ */
+public record Workload(
+        long steps,
+        int length,
+        int longest,
+        int validationLength,
+        int validationBatches,
+        PacePlan.Computed computed,
+        List<Long> samples) {
+    /** A micro-batch is padded to a multiple of 8 positions, which adds 3.5 on average. */
+    private static final double PADDING = 3.5;
+
+    /** Every row has {@code data.sequence_length} positions, as in pretraining. */
+    public static Workload full(RunSpec run) {
+        int length = run.data().sequenceLength();
+        boolean validates = !run.data().validation().isEmpty()
+                || (run.kind().tunes()
+                        && (run.examples().validationShare() > 0
+                                || !run.examples().validation().isEmpty()));
+        ObjectiveSpec.Grpo grpo =
+                run.objective() == null ? null : run.objective().grpo();
+        double answers = grpo == null ? 0 : (double) grpo.completions() * grpo.newTokens();
+        return new Workload(
+                run.train().steps(),
+                length,
+                length,
+                length,
+                validates ? run.train().validateBatches() : 0,
+                grpo == null ? PacePlan.Computed.ALL : shared(run, length, grpo.promptTokens(), answers),
+                List.of());
+    }
+
+    /**
+     * From a sample of the examples of an SFT or DPO run. Other runs, and those whose examples cannot be read, get {@link #full}.
+     * Blocks on the disk.
+     */
+    public static Workload of(RunSpec run) {
+        if (!run.kind().tunes() || run.objective().grpo() != null) {
+            return full(run);
+        }
+        try {
+            RowLengths.Sides rows = RowLengths.sample(TuningExamples.request(run));
+            return rows.train().isEmpty() ? full(run) : of(run, rows.train(), rows.validation());
+        } catch (IOException e) {
+            // the files may be on another machine; the run itself reports what is wrong with them
+            return full(run);
+        }
+    }
+
+    private static Workload of(RunSpec run, RowLengths rows, RowLengths validation) {
+        TrainSpec train = run.train();
+        long steps = run.data().train().isEmpty()
+                ? TuningRun.steps(
+                        train,
+                        run.examples(),
+                        rows.sourceRows().stream().mapToLong(Long::longValue).sum())
+                : train.steps();
+        double draws = (double) steps * train.globalBatch();
+        boolean meetsAll = steps == 0 || draws >= rows.count().orElse(Long.MAX_VALUE);
+        long validationRows = validation.count().orElse(Integer.MAX_VALUE);
+        int length = padded(run, rows.longestOf(train.microBatch()));
+        return new Workload(
+                steps,
+                length,
+                padded(run, rows.longestOf(meetsAll ? Double.POSITIVE_INFINITY : draws)),
+                padded(run, validation.longestOf(train.microBatch())),
+                (int) Math.min(train.validateBatches(), (validationRows + train.microBatch() - 1) / train.microBatch()),
+                run.objective().dpo() == null
+                        ? PacePlan.Computed.ALL
+                        : shared(run, length, rows.meanPrompt(), rows.meanAnswers()),
+                rows.sourceRows());
+    }
+
+    /** For a group or pair with so many tokens in its prompt, and in all of its answers. */
+    private static PacePlan.Computed shared(RunSpec run, int length, double prompt, double answers) {
+        double padded = (double) run.objective().rows() * length;
+        boolean shares = !run.model().spec().feedForward().mixesPositions();
+        return new PacePlan.Computed(shares ? (prompt + answers) / padded : 1, answers / padded);
+    }
+
+    private static int padded(RunSpec run, double length) {
+        return (int) Math.min(run.data().sequenceLength(), Math.round(length + PADDING));
+    }
+}

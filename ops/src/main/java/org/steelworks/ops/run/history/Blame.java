@@ -1,0 +1,114 @@
+package org.steelworks.ops.run.history;
+
+import java.io.IOException;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.Deque;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.IntPredicate;
+import java.util.stream.IntStream;
+import org.steelworks.data.plan.SampleRange;
+import org.steelworks.data.shard.SampleFinder;
+import org.steelworks.gpu.train.SampleScore;
+import org.steelworks.ops.run.replay.RecordedRun;
+import org.steelworks.ops.run.replay.Replay;
+import org.steelworks.ops.run.replay.StepReplay;
+
+/**
+ * The samples of a step, ranked by their own loss with the weights before that step.
+ *
+ * @param samples worst first; those that the run skips are left out
+ * @param skip the samples that a fork should leave out: the worst one, others that stand out, the rest of their text where that is in
+ *     later steps, and the repeats of all these in later epochs
+ */
+public record Blame(long step, List<Blamed> samples, List<Long> skip) {
+
+    /** The share of a sample's tokens that is marked. */
+    private static final double WORST_TOKENS = 0.1;
+
+    /** @param marked its text, with the tokens of the highest loss between ⟦ and ⟧ */
+    public record Blamed(Sample sample, double loss, double gradientNorm, String marked) {}
+
+    /** Replays up to the step, scores each sample, and checks the step itself against the ledger. */
+    public static Blame of(RecordedRun run, long step, Replay.Listener listener) throws IOException {
+        // a step that stopped the run because it was not finite is not in the ledger
+        boolean recorded =
+                step != run.ledger().lastStep() + 1 || step > run.spec().train().steps();
+        StepReplay replay = recorded ? StepReplay.before(run, step) : StepReplay.after(run, step - 1);
+        try (StepSamples texts = new StepSamples(run)) {
+            return replay.replay(listener, state -> {
+                List<Blamed> samples = score(state, texts);
+                // NaN is the largest value in this order
+                samples.sort(Comparator.comparingDouble(Blamed::loss).reversed());
+                Set<Long> blocks =
+                        suspects(state, texts.finder(), samples, run.spec().objective() == null);
+                if (recorded) {
+                    replay.requireRepeated(state.next());
+                }
+                return new Blame(step, List.copyOf(samples), texts.samplesOf(blocks, step));
+            });
+        }
+    }
+
+    /**
+     * The blocks that stand out. At most one more step's worth of neighbours is computed.
+     *
+     * @param continuous whether a block's text continues in its neighbours
+     */
+    private static Set<Long> suspects(Replay state, SampleFinder finder, List<Blamed> samples, boolean continuous)
+            throws IOException {
+        double limit =
+                SpikeRule.outlierLoss(samples.stream().mapToDouble(Blamed::loss).toArray());
+        Set<Long> suspects = new HashSet<>();
+        Set<Long> seen = new HashSet<>();
+        Deque<Long> neighbours = new ArrayDeque<>();
+        for (Blamed one : samples) {
+            long block = finder.blockOf(one.sample().number());
+            seen.add(block);
+            if (suspects.isEmpty() || !(one.loss() <= limit)) {
+                suspects.add(block);
+                neighbours.addAll(continuous ? List.of(block - 1, block + 1) : List.of());
+            }
+        }
+        while (!neighbours.isEmpty() && seen.size() < 2 * samples.size()) {
+            long block = neighbours.remove();
+            Optional<int[]> numbers = seen.add(block) ? finder.read(block) : Optional.empty();
+            if (numbers.isPresent() && !(state.device().score(0, numbers.get()).loss() <= limit)) {
+                suspects.add(block);
+                neighbours.addAll(List.of(block - 1, block + 1));
+            }
+        }
+        return suspects;
+    }
+
+    private static List<Blamed> score(Replay state, StepSamples texts) throws IOException {
+        List<Blamed> scored = new ArrayList<>();
+        SampleRange range = state.data().feed().step(state.step() + 1);
+        for (long number = range.first(); number < range.end(); number++) {
+            Sample sample = texts.sample(number);
+            if (!sample.skipped()) {
+                int[] numbers = new int[state.data().blocks().blockLength()];
+                state.data().blocks().read(number, numbers, 0);
+                SampleScore score = state.device().score(number, numbers);
+                scored.add(new Blamed(
+                        sample, score.loss(), score.gradientNorm(), texts.marked(numbers, worst(score.tokenLosses()))));
+            }
+        }
+        return scored;
+    }
+
+    private static IntPredicate worst(float[] losses) {
+        double[] sorted = IntStream.range(0, losses.length)
+                .mapToDouble(i -> losses[i])
+                .filter(loss -> loss > 0)
+                .sorted()
+                .toArray();
+        double least =
+                sorted.length == 0 ? Double.POSITIVE_INFINITY : sorted[(int) (sorted.length * (1 - WORST_TOKENS))];
+        return i -> losses[i] >= least;
+    }
+}

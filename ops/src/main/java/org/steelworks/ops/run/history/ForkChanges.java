@@ -1,0 +1,153 @@
+package org.steelworks.ops.run.history;
+
+import java.io.IOException;
+import java.nio.file.NoSuchFileException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.steelworks.core.ledger.Fork;
+import org.steelworks.core.recipe.Recipe;
+import org.steelworks.core.recipe.Setting;
+import org.steelworks.core.s3.S3Url;
+import org.steelworks.core.spec.ForkSpec;
+import org.steelworks.core.spec.RunSpec;
+import org.steelworks.core.spec.TrainSpec;
+import org.steelworks.data.growth.DataRecord;
+import org.steelworks.data.growth.InvalidMixture;
+import org.steelworks.ops.run.data.AskedWeights;
+import org.steelworks.ops.run.data.RunDataState;
+import org.steelworks.ops.run.files.RunDataFile;
+import org.steelworks.ops.run.replay.ForkKeyRule;
+import org.steelworks.ops.run.replay.RecordedRun;
+
+/** Compares the recipe of a fork with its parent, and refuses what a fork cannot do. */
+final class ForkChanges {
+
+    private static final List<String> LENGTH = List.of("train.steps", "train.epochs", "train.schedule.decay_steps");
+
+    private ForkChanges() {}
+
+    /**
+     * What the fork's ledger records.
+     *
+     * @throws IllegalArgumentException with the cause and the nearest thing that is possible
+     */
+    static Fork of(RecordedRun parent, Recipe recipe) throws IOException {
+        ForkSpec fork = recipe.spec().fork();
+        parent.requireStep(fork.step(), 0);
+        requireOwnMirror(
+                parent.spec().checkpoint().mirror(), recipe.spec().checkpoint().mirror());
+        Recipe before = parent.recipeOf(fork.step());
+        Map<String, String> old = Setting.texts(before.settings());
+        List<Fork.Change> changes = new ArrayList<>();
+        Setting.texts(recipe.settings()).forEach((key, text) -> {
+            if (!text.equals(old.get(key)) && !key.startsWith("fork.")) {
+                if (!ForkKeyRule.mayChange(key)) {
+                    throw new IllegalArgumentException(ForkKeyRule.refusal(key));
+                }
+                if (ForkKeyRule.isRecorded(key)) {
+                    changes.add(new Fork.Change(key, old.get(key), text));
+                }
+            }
+        });
+        if (recipe.spec().kind().tunes() && changes.stream().anyMatch(change -> LENGTH.contains(change.key()))) {
+            // steel continue rewrites all of these keys, so a replay needs the old value of each
+            LENGTH.stream()
+                    .filter(key ->
+                            changes.stream().noneMatch(change -> change.key().equals(key)))
+                    .map(key -> new Fork.Change(key, old.get(key), old.get(key)))
+                    .toList()
+                    .forEach(changes::add);
+        }
+        TrainSpec train = parent.prepared(recipe).train();
+        if (train.steps() <= fork.step()) {
+            throw new IllegalArgumentException("the fork would end at step " + train.steps()
+                    + " and has nothing to train after step " + fork.step() + ": set train.steps above " + fork.step()
+                    + ", give a cooldown, or fork at an earlier step");
+        }
+        requireSkippable(train, before.spec().train(), fork.step());
+        if (!fork.weights().isEmpty()) {
+            data(parent, fork);
+            changes.add(new Fork.Change(
+                    "data.train weights",
+                    weights(parent, fork.step()).toString(),
+                    fork.weights().toString()));
+        }
+        return new Fork(parent.dir().toString(), fork.step(), changes);
+    }
+
+    /** Why a fork will differ from its parent although nobody asked for that, a sentence each. */
+    static List<String> warnings(RecordedRun parent, Recipe recipe) throws IOException {
+        long step = recipe.spec().fork().step();
+        Map<String, String> then = Setting.texts(parent.recipeOf(step + 1).settings());
+        Map<String, String> newest = Setting.texts(parent.recipe().settings());
+        List<String> warnings = new ArrayList<>();
+        Setting.texts(recipe.settings()).forEach((key, text) -> {
+            // a skipped sample belongs to one step, wherever the fork begins
+            if (text.equals(newest.get(key)) && !text.equals(then.get(key)) && !key.equals("train.skip_samples")) {
+                warnings.add("the fork inherits " + key + "=" + text
+                        + " from its parent's newest settings, but the parent trained step " + (step + 1) + " with "
+                        + then.get(key) + ". To keep that value, fork with --set " + key + "=" + then.get(key));
+            }
+        });
+        parent.ledger().replayChapters().stream()
+                .filter(chapter -> chapter.step() >= Math.max(1, step))
+                .forEach(chapter ->
+                        warnings.add("the fork does not inherit the chapter that its parent began after step "
+                                + chapter.step() + " (" + chapter.differs() + "), so their later steps may differ"));
+        return warnings;
+    }
+
+    private static void requireOwnMirror(String parent, String fork) {
+        if (parent != null && fork != null && S3Url.parse(parent).contains(S3Url.parse(fork))) {
+            throw new IllegalArgumentException("checkpoint.mirror " + fork
+                    + " is in the parent's mirror, which a fork never changes: choose another one");
+        }
+    }
+
+    private static void requireSkippable(TrainSpec train, TrainSpec before, long step) {
+        for (long sample : train.skipSamples()) {
+            long trainedIn = sample / train.globalBatch() + 1;
+            if (!before.skips(sample) && trainedIn <= step) {
+                throw new IllegalArgumentException("sample " + sample + " was trained in step " + trainedIn
+                        + ", which a fork at step " + step + " keeps: fork at step " + (trainedIn - 1) + " or earlier");
+            }
+            if (!before.skips(sample) && trainedIn > train.steps()) {
+                throw new IllegalArgumentException("sample " + sample + " belongs to step " + trainedIn
+                        + ", but the fork ends at step " + train.steps() + ": leave it out");
+            }
+        }
+    }
+
+    /** The mixture weights of a step. */
+    static List<Double> weights(RecordedRun parent, long step) throws IOException {
+        return record(parent).weightsOf(step, RunDataState.weights(parent.spec()));
+    }
+
+    /** The fork's {@code data.json}. */
+    static DataRecord data(RecordedRun parent, ForkSpec fork) throws IOException {
+        RunSpec spec = parent.spec();
+        Map<String, Double> named = new HashMap<>();
+        fork.weights().forEach(weight -> named.put(Integer.toString(named.size()), weight));
+        if (!named.isEmpty()) {
+            try {
+                AskedWeights.of(spec, named);
+            } catch (InvalidMixture e) {
+                throw new IllegalArgumentException("the mixture cannot change: " + e.getMessage(), e);
+            }
+        }
+        DataRecord record = record(parent).forked(fork.step(), fork.weights());
+        record.ledger(RunDataState.weights(spec), spec.train().globalBatch());
+        return record;
+    }
+
+    static DataRecord record(RecordedRun run) throws IOException {
+        DataRecord record = RunDataFile.read(run.dir());
+        if (record == null) {
+            throw new NoSuchFileException(run.dir().resolve(RunDataFile.FILE)
+                    + ": there is no such file; it lists the run's shards, so restore it");
+        }
+        return record;
+    }
+}

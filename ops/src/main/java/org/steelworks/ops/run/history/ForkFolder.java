@@ -1,0 +1,240 @@
+package org.steelworks.ops.run.history;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.steelworks.checkpoint.format.CheckpointFacts;
+import org.steelworks.checkpoint.huggingface.AdaptedModel;
+import org.steelworks.checkpoint.huggingface.StartOrigin;
+import org.steelworks.checkpoint.ledger.StepLedgerFile;
+import org.steelworks.checkpoint.ledger.StepPrefix;
+import org.steelworks.checkpoint.store.AtomicPublish;
+import org.steelworks.checkpoint.store.DirectoryStore;
+import org.steelworks.core.generation.Chapter;
+import org.steelworks.core.generation.Fingerprint;
+import org.steelworks.core.hub.HubName;
+import org.steelworks.core.io.Disk;
+import org.steelworks.core.ledger.Fork;
+import org.steelworks.core.recipe.KeptInputs;
+import org.steelworks.core.recipe.Recipe;
+import org.steelworks.core.spec.ForkSpec;
+import org.steelworks.core.spec.ModelSource;
+import org.steelworks.ops.run.data.RunData;
+import org.steelworks.ops.run.files.FileCopies;
+import org.steelworks.ops.run.files.RunDataFile;
+import org.steelworks.ops.run.files.RunFolder;
+import org.steelworks.ops.run.files.RunLicence;
+import org.steelworks.ops.run.files.RunTokenizer;
+import org.steelworks.ops.run.files.StartCopy;
+import org.steelworks.ops.run.finetune.TuningRun;
+import org.steelworks.ops.run.finetune.TuningStart;
+import org.steelworks.ops.run.replay.RecordedRun;
+import org.steelworks.ops.run.replay.Replay;
+import org.steelworks.ops.run.replay.StepReplay;
+
+/**
+ * Makes the folder of a fork look like that of a run which was stopped after the fork's step. The ledger arrives last, so a folder
+ * without one is made again. The parent is only read. If it has no checkpoint of that step, the fork gets the one before, and its workers
+ * replay the rest.
+ */
+final class ForkFolder {
+
+    /** Exists while the folder is being made. It has an empty file with the name of the checkpoint that a replay starts from. */
+    private static final String UNFINISHED = "fork.tmp";
+
+    private static final String METRICS = "metrics.jsonl";
+
+    private final RecordedRun parent;
+    private final Recipe recipe;
+    private final ForkSpec fork;
+    private final Path dir;
+    private final Path checkpoints;
+
+    ForkFolder(RecordedRun parent, Recipe recipe, Path dir) {
+        this.parent = parent;
+        this.recipe = recipe;
+        this.fork = recipe.spec().fork();
+        this.dir = dir;
+        this.checkpoints = RunFolder.checkpoints(dir, recipe.spec().checkpoint());
+    }
+
+    /** @param local whether the workers will be on this machine */
+    void make(boolean local, Replay.Listener listener) throws IOException {
+        Fork recorded = ForkChanges.of(parent, recipe);
+        StepReplay replay = StepReplay.after(parent, fork.step());
+        // null before the parent's first checkpoint: the replay then shows whether the workers compute its bits
+        Fingerprint workers = local && isForWorkers(replay)
+                ? replay.requireThisMachine()
+                : replay.fingerprint().orElse(null);
+        Path unfinished = dir.resolve(UNFINISHED);
+        boolean isNew = !Files.exists(dir);
+        if (Files.exists(unfinished)) {
+            clear();
+        } else {
+            requireFree();
+        }
+        Files.createDirectories(unfinished);
+        try {
+            write(recorded, replay, workers, unfinished, listener);
+        } catch (IOException | RuntimeException e) {
+            clear();
+            if (isNew) {
+                Disk.delete(dir);
+            }
+            throw e;
+        }
+        Files.move(
+                unfinished.resolve(StepLedgerFile.FILE),
+                dir.resolve(StepLedgerFile.FILE),
+                StandardCopyOption.ATOMIC_MOVE);
+        Disk.sync(dir);
+        Disk.delete(unfinished);
+    }
+
+    private boolean isForWorkers(StepReplay replay) {
+        return fork.step() > 0 && replay.kept().isEmpty();
+    }
+
+    /** Returns the fingerprint of the fork's step, or null if it is not known. */
+    private Fingerprint writeState(StepReplay replay, Fingerprint workers, Path unfinished, Replay.Listener listener)
+            throws IOException {
+        if (fork.step() == 0) {
+            return replay.replay(listener, Replay::fingerprint);
+        }
+        if (!isForWorkers(replay)) {
+            return StepFiles.writeCheckpoint(replay, checkpoints, listener);
+        }
+        if (replay.base().isPresent()) {
+            Files.createFile(
+                    unfinished.resolve(replay.base().get().manifest().facts().folder()));
+            StepFiles.linkCheckpoint(replay.base().get(), checkpoints);
+        }
+        return workers;
+    }
+
+    private List<Path> files() {
+        Stream<Path> own = Stream.of(
+                        METRICS,
+                        KeptInputs.CONFIG,
+                        StartOrigin.FILE,
+                        RunFolder.RECIPE,
+                        RunDataFile.FILE,
+                        RunTokenizer.FOLDER,
+                        RunLicence.FOLDER,
+                        TuningRun.FOLDER,
+                        AdaptedModel.START)
+                .map(dir::resolve);
+        Stream<Path> state = Stream.of(
+                        CheckpointFacts.folder(fork.step()), CheckpointFacts.temporaryFolder(fork.step()))
+                .map(checkpoints::resolve);
+        return Stream.concat(Stream.concat(own, state), chapterStarts().stream().map(checkpoints::resolve))
+                .toList();
+    }
+
+    /** The names of the checkpoints that the inherited chapters began with. */
+    private List<String> chapterStarts() {
+        return parent.ledger().replayChapters().stream()
+                .map(Chapter::step)
+                .filter(step -> step > 0 && step < fork.step())
+                .distinct()
+                .map(CheckpointFacts::folder)
+                .toList();
+    }
+
+    private void requireFree() throws IOException {
+        for (Path place : List.of(dir, checkpoints)) {
+            Path real = real(place);
+            if (real.startsWith(real(parent.dir())) || real.startsWith(real(parent.checkpoints()))) {
+                throw new IllegalArgumentException(
+                        place + " is inside the parent's files, which a fork never changes: choose another folder");
+            }
+        }
+        List<Path> taken =
+                new ArrayList<>(files().stream().filter(Files::exists).toList());
+        if (Files.isDirectory(checkpoints)) {
+            taken.addAll(Disk.list(checkpoints));
+        }
+        if (!taken.isEmpty()) {
+            throw new FileAlreadyExistsException(taken.get(0) + ": is in the way of the fork; choose a new folder");
+        }
+    }
+
+    /** With the links of its existing part resolved. */
+    private static Path real(Path path) throws IOException {
+        return Files.exists(path) ? path.toRealPath() : real(path.getParent()).resolve(path.getFileName());
+    }
+
+    private void clear() throws IOException {
+        for (Path file : files()) {
+            Disk.delete(file);
+        }
+        for (Path base : Disk.list(
+                dir.resolve(UNFINISHED), file -> file.getFileName().toString().startsWith("step-"))) {
+            Disk.delete(checkpoints.resolve(base.getFileName()));
+        }
+        Disk.delete(dir.resolve(UNFINISHED));
+    }
+
+    private void write(Fork recorded, StepReplay replay, Fingerprint workers, Path unfinished, Replay.Listener listener)
+            throws IOException {
+        StepPrefix ledger = StepFiles.prefix(parent, StepLedgerFile.FILE, fork.step());
+        StepPrefix metrics = StepFiles.prefix(parent, METRICS, fork.step());
+        if (metrics.chapter() != ledger.chapter()) {
+            throw StepFiles.notWritten(parent, METRICS, fork.step());
+        }
+        parent.fetchStart(listener::note);
+        if (parent.spec().kind().tunes()) {
+            // in pretraining, the check of an adapter or the replay finds a changed start
+            replay.requireSameStart(RunData.recipeDigestOf(parent.spec(), parent.dir()));
+        }
+        Fingerprint fingerprint = writeState(replay, workers, unfinished, listener);
+        RunDataFile.write(dir, ForkChanges.data(parent, fork));
+        for (String checkpoint : chapterStarts()) {
+            // retention of earlier releases may have deleted it
+            if (Files.isDirectory(parent.checkpoints().resolve(checkpoint))
+                    && !Files.exists(checkpoints.resolve(checkpoint))) {
+                FileCopies.link(parent.checkpoints().resolve(checkpoint), checkpoints.resolve(checkpoint));
+                Disk.sync(checkpoints);
+            }
+        }
+        copyInputs();
+        String text = recipe.resolvedYaml();
+        new AtomicPublish(new DirectoryStore(dir)).file("", RunFolder.RECIPE, text.getBytes(StandardCharsets.UTF_8));
+        metrics.copyTo(dir);
+        ledger.copyTo(unfinished);
+        try (StepLedgerFile file = StepLedgerFile.open(new DirectoryStore(unfinished), "")) {
+            file.fork(recorded, fingerprint);
+        }
+        listener.note(recorded.sentence());
+        ForkChanges.warnings(parent, recipe).forEach(warning -> listener.note("warning: " + warning));
+    }
+
+    /** Copies the model's configuration, starting weights, tokenizer and example rows. A hub model stays in the cache. */
+    private void copyInputs() throws IOException {
+        ModelSource model = parent.spec().model();
+        StepFiles.copyTokenizer(parent, dir);
+        RunLicence.keep(RunLicence.kept(parent.dir()), dir);
+        StartCopy.keepConfig(model.spec(), dir);
+        Path start = model.init() == null ? null : Path.of(model.init());
+        if (parent.dir().resolve(AdaptedModel.START).equals(start)) {
+            FileCopies.linkModel(start, dir.resolve(AdaptedModel.START));
+            Optional<StartOrigin> origin = StartOrigin.of(start);
+            if (origin.isPresent()) {
+                origin.get().write(dir);
+            }
+        } else if (start != null && HubName.ofSnapshot(start).isEmpty()) {
+            TuningStart.copyModel(model, dir);
+        }
+        if (parent.spec().kind().tunes()) {
+            FileCopies.link(parent.dir().resolve(TuningRun.FOLDER), dir.resolve(TuningRun.FOLDER));
+            TuningRun.adopt(dir);
+        }
+    }
+}

@@ -1,0 +1,210 @@
+package org.steelworks.ops.run.history;
+
+import com.fasterxml.jackson.databind.node.TextNode;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.steelworks.core.recipe.Recipe;
+import org.steelworks.core.spec.DataSpec;
+import org.steelworks.core.spec.ExamplesSpec;
+import org.steelworks.core.spec.RunSpec;
+import org.steelworks.core.spec.TrainSpec;
+import org.steelworks.gpu.optim.LearningRateSchedule;
+import org.steelworks.ops.run.data.RunDataState;
+import org.steelworks.ops.run.finetune.TuningRun;
+import org.steelworks.ops.run.replay.ForkKeyRule;
+import org.steelworks.ops.run.replay.RecordedRun;
+
+/**
+ * What a user asks of a fork.
+ *
+ * @param step the last step that is taken from the parent
+ * @param sets {@code key=value}, as for {@code --set}; {@code data.train.N.weight} sets the weight of one data set
+ * @param skip samples to leave out, besides those that the parent leaves out
+ * @param cooldown steps of a linear decay to zero, after which the fork ends; 0 for none
+ */
+public record ForkRequest(long step, List<String> sets, List<Long> skip, long cooldown) {
+
+    private static final String SETS = "data.train";
+    private static final Pattern WEIGHT = Pattern.compile("data\\.train(?:\\.([0-9]{1,9})|\\[([0-9]{1,9})])\\.weight");
+    private static final String STEPS = "train.steps";
+    private static final String EPOCHS = "train.epochs";
+    private static final String DECAY = "train.schedule.decay_steps";
+
+    public ForkRequest {
+        sets = List.copyOf(sets);
+        skip = List.copyOf(skip);
+        if (cooldown < 0 || cooldown > Integer.MAX_VALUE) {
+            throw new IllegalArgumentException("a cooldown of " + cooldown + " steps is not possible: give 1 or more");
+        }
+        // by name, before a value makes the reader open a file
+        for (String set : sets) {
+            String key = key(set);
+            if (!ForkKeyRule.mayChange(key) && !isMixture(set)) {
+                throw new IllegalArgumentException(ForkKeyRule.refusal(key));
+            }
+            boolean ofSchedule = key.startsWith("train.schedule")
+                    || Set.of(STEPS, EPOCHS, "train.optimizer.lr").contains(key);
+            if (cooldown > 0 && ofSchedule) {
+                throw new IllegalArgumentException(
+                        "a cooldown sets the learning rate, its schedule and the number of steps: leave out " + key);
+            }
+        }
+    }
+
+    private static String key(String set) {
+        return set.substring(0, set.contains("=") ? set.indexOf('=') : set.length())
+                .strip();
+    }
+
+    private static boolean isMixture(String set) {
+        return key(set).equals(SETS) || WEIGHT.matcher(key(set)).matches();
+    }
+
+    private boolean sets(String key) {
+        return sets.stream().anyMatch(set -> key(set).equals(key));
+    }
+
+    /**
+     * The fork's recipe. Training it in a new folder makes the fork.
+     *
+     * @throws IllegalArgumentException where the parent cannot be forked like this
+     */
+    public Recipe recipe(RecordedRun parent) throws IOException {
+        parent.requireStep(step, 0);
+        List<String> options = new ArrayList<>(List.of(
+                "fork.run=" + TextNode.valueOf(parent.dir().toString()),
+                "fork.step=" + step,
+                "fork.weights=" + weights(parent),
+                "checkpoint.dir=null"));
+        if (parent.spec().checkpoint().mirror() != null) {
+            options.add("checkpoint.mirror=null");
+        }
+        options.addAll(cooldown > 0 ? cooldown(parent) : length(parent));
+        sets.stream().filter(set -> !isMixture(set)).forEach(options::add);
+        if (!skip.isEmpty()) {
+            SortedSet<Long> all =
+                    new TreeSet<>(parent.read(options).spec().train().skipSamples());
+            all.addAll(skip);
+            options.add("train.skip_samples=" + all);
+        }
+        Recipe recipe = parent.read(options);
+        ForkChanges.of(parent, recipe);
+        return recipe;
+    }
+
+    /** Steps and epochs replace each other, and a decay that ended with the parent ends with the fork. */
+    private List<String> length(RecordedRun parent) {
+        List<String> options = new ArrayList<>();
+        TrainSpec train = parent.spec().train();
+        boolean tunes = parent.spec().kind().tunes();
+        if (tunes && (sets(STEPS) || sets(EPOCHS))) {
+            options.addAll(List.of(STEPS + "=0", EPOCHS + "=0"));
+        }
+        if (train.schedule().decaySteps() == train.steps()) {
+            sets.stream()
+                    .filter(set -> !tunes && key(set).equals(STEPS) && set.contains("="))
+                    .forEach(set -> options.add(DECAY + set.substring(set.indexOf('='))));
+        }
+        return options;
+    }
+
+    /** A linear schedule whose warm-up ends at the fork, so that the recipe says all. */
+    private List<String> cooldown(RecordedRun parent) throws IOException {
+        TrainSpec train = parent.prepared(parent.recipeOf(step)).train();
+        double rate = step == 0 ? 0 : LearningRateSchedule.of(train).rate(step - 1);
+        if (rate == 0) {
+            throw new IllegalArgumentException("the learning rate of " + parent.dir() + " is 0 at step " + step
+                    + ", so there is nothing to cool down: choose another step");
+        }
+        List<String> options = new ArrayList<>(List.of(
+                STEPS + "=" + (step + cooldown),
+                DECAY + "=" + (step + cooldown),
+                "train.optimizer.lr=" + rate,
+                "train.schedule.name=linear",
+                "train.schedule.warmup_steps=" + step,
+                "train.schedule.min_lr=0",
+                "train.schedule.micro_steps=1"));
+        if (parent.spec().kind().tunes()) {
+            options.add(EPOCHS + "=0");
+        }
+        return options;
+    }
+
+    /** The weights of all sets after the step; empty where none is set. */
+    private List<Double> weights(RecordedRun parent) throws IOException {
+        if (sets.stream().noneMatch(ForkRequest::isMixture)) {
+            return List.of();
+        }
+        List<Double> weights = new ArrayList<>(ForkChanges.weights(parent, step));
+        ExamplesSpec examples = parent.spec().examples();
+        if (examples != null && ExamplesSpec.Source.concatenated(examples.train())) {
+            if (weights.size() == 1) {
+                throw new IllegalArgumentException(
+                        "the run's files were joined into one data set, because they have no weights and data.order is not permuted: start a new run with weights");
+            }
+            if (weights.equals(RunDataState.weights(parent.spec()))) {
+                // as in a recipe: once a file has a weight, the others have the weight 1
+                Collections.fill(weights, 1.0);
+            }
+        }
+        for (String set : sets) {
+            Matcher one = WEIGHT.matcher(key(set));
+            if (one.matches()) {
+                int number = Integer.parseInt(one.group(1) == null ? one.group(2) : one.group(1));
+                if (number >= weights.size()) {
+                    throw new IllegalArgumentException(
+                            set + ": the run has " + weights.size() + " data sets; count them from 0");
+                }
+                weights.set(number, number(set));
+            } else if (key(set).equals(SETS)) {
+                weights = new ArrayList<>(listed(parent, set));
+            }
+        }
+        return weights;
+    }
+
+    private static double number(String set) {
+        try {
+            return Double.parseDouble(set.substring(set.indexOf('=') + 1));
+        } catch (NumberFormatException e) {
+            throw new IllegalArgumentException(
+                    set + ": the weight is not a number; write for example " + key(set) + "=2.5", e);
+        }
+    }
+
+    /** A whole {@code data.train}, which may differ from the parent's in its weights only. */
+    private static List<Double> listed(RecordedRun parent, String set) throws IOException {
+        List<DataSpec.ShardSource> own = sources(parent.recipe().spec());
+        RunSpec changed = parent.read(List.of(set)).spec();
+        List<DataSpec.ShardSource> asked = sources(changed);
+        if (!asked.stream()
+                .map(DataSpec.ShardSource::path)
+                .toList()
+                .equals(own.stream().map(DataSpec.ShardSource::path).toList())) {
+            throw new IllegalArgumentException(SETS + " cannot name other data in a fork, only other weights: write for"
+                    + " example data.train.0.weight=2. steel data add gives a pretraining run more shards");
+        }
+        if (changed.examples() != null
+                && ExamplesSpec.Source.concatenated(changed.examples().train())) {
+            return TuningRun.samples(parent.dir()).stream()
+                    .map(Long::doubleValue)
+                    .toList();
+        }
+        return asked.stream().map(DataSpec.ShardSource::weight).toList();
+    }
+
+    private static List<DataSpec.ShardSource> sources(RunSpec spec) {
+        return spec.examples() == null
+                ? spec.data().train()
+                : spec.examples().train().stream()
+                        .map(source -> new DataSpec.ShardSource(source.path(), source.weight()))
+                        .toList();
+    }
+}

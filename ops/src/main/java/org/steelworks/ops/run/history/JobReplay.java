@@ -1,0 +1,35 @@
+package org.steelworks.ops.run.history;
+
+import org.steelworks.core.id.JobId;
+import org.steelworks.core.reason.Reason;
+import org.steelworks.core.reason.ReasonCode;
+import org.steelworks.ops.platform.child.TaskProgress;
+import org.steelworks.ops.run.replay.Replay;
+
+/** Reports the replay that a job starts with as the progress of a task. Thread-safe. */
+public final class JobReplay implements Replay.Listener {
+    private final JobId job;
+    private final TaskProgress progress;
+    private long percent = -1;
+    private Reason reason = Reason.NONE;
+
+    public JobReplay(JobId job, TaskProgress progress) {
+        this.job = job;
+        this.progress = progress;
+    }
+
+    @Override
+    public void note(String sentence) {
+        progress.note("job " + job + ": " + sentence);
+    }
+
+    @Override
+    public synchronized void computed(long done, long total) {
+        if (done * 100 / total != percent) {
+            percent = done * 100 / total;
+            reason = done == total ? Reason.NONE : ReasonCode.REPLAYING_PARENT.of(done, total);
+        }
+        // each report is also a point at which the replay can be cancelled
+        progress.report(reason);
+    }
+}

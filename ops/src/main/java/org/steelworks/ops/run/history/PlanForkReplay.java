@@ -1,0 +1,59 @@
+package org.steelworks.ops.run.history;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import org.steelworks.checkpoint.catalog.CheckpointCatalog;
+import org.steelworks.checkpoint.store.DirectoryStore;
+import org.steelworks.core.id.JobId;
+import org.steelworks.core.spec.RunSpec;
+import org.steelworks.ops.platform.child.ChildTask;
+import org.steelworks.ops.platform.child.TaskProgress;
+import org.steelworks.ops.run.files.FolderRecipe;
+import org.steelworks.ops.run.files.RunFolder;
+import org.steelworks.ops.run.replay.RecordedRun;
+import org.steelworks.ops.run.replay.ReplayStage;
+import org.steelworks.ops.run.replay.StepReplay;
+
+/**
+ * Finds the stages that a fork's workers have to replay before its first own step.
+ *
+ * @param digest of the fork's recipe
+ * @param newChapter whether the workers may compute other bits than the parent's. This task then replays the steps itself
+ */
+public record PlanForkReplay(JobId job, RunSpec spec, Path dir, String digest, boolean confined, boolean newChapter)
+        implements ChildTask<List<ReplayStage>> {
+    /** Whether the run is a fork that lacks the state which it starts from. Blocks on the disk. */
+    public boolean isNeeded() throws IOException {
+        return spec.fork() != null
+                && FolderRecipe.steps(dir) == spec.fork().step()
+                && new CheckpointCatalog(new DirectoryStore(checkpoints())).newestStep()
+                        < spec.fork().step();
+    }
+
+    private Path checkpoints() {
+        return RunFolder.checkpoints(dir, spec.checkpoint());
+    }
+
+    @Override
+    public ChildTask.Kind kind() {
+        return ChildTask.Kind.JOB;
+    }
+
+    @Override
+    public String activity() {
+        return "preparing the replay in " + dir;
+    }
+
+    @Override
+    public List<ReplayStage> run(TaskProgress progress) throws IOException {
+        try (RecordedRun fork = RecordedRun.open(dir, checkpoints(), confined)) {
+            StepReplay replay = StepReplay.ofFork(fork, digest);
+            if (!newChapter) {
+                return replay.stages();
+            }
+            StepFiles.writeCheckpoint(replay, checkpoints(), new JobReplay(job, progress));
+            return List.of();
+        }
+    }
+}

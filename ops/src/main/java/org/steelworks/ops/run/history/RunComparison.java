@@ -1,0 +1,91 @@
+package org.steelworks.ops.run.history;
+
+import java.io.IOException;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.IntStream;
+import org.steelworks.checkpoint.ledger.StepLedgerReader;
+import org.steelworks.checkpoint.store.DirectoryStore;
+import org.steelworks.core.ledger.ReplayRule;
+import org.steelworks.core.recipe.RecipeReader;
+import org.steelworks.ops.run.files.FolderRecipe;
+import org.steelworks.ops.run.files.RunFolder;
+
+/**
+ * How runs differ. Only reads; blocks on the disk.
+ *
+ * @param keys the value in each run, of the recipe keys that differ; null where a run does not have the key
+ * @param ledgers for each run after the first, how its ledger compares with the first run's
+ */
+public record RunComparison(Map<String, List<String>> keys, List<Ledgers> ledgers) {
+
+    /**
+     * @param shared the last step up to which both ledgers are equal
+     * @param parted whether both have the next step, which then differs
+     */
+    public record Ledgers(long shared, boolean parted) {}
+
+    /** @param runs folders, absolute */
+    public static RunComparison of(List<Path> runs) throws IOException {
+        List<Map<String, String>> recipes = new ArrayList<>();
+        for (Path run : runs) {
+            String text = FolderRecipe.recorded(run);
+            if (text.isEmpty()) {
+                throw new NoSuchFileException(
+                        run + ": has no " + RunFolder.RECIPE + "; name the folder of a training run that has started");
+            }
+            recipes.add(RecipeReader.texts(text, run.resolve(RunFolder.RECIPE).toString(), run));
+        }
+        List<Ledgers> ledgers = new ArrayList<>();
+        try (StepLedgerReader first = ledger(runs.get(0))) {
+            for (Path run : runs.subList(1, runs.size())) {
+                try (StepLedgerReader other = ledger(run)) {
+                    ledgers.add(compare(first, other));
+                }
+            }
+        }
+        return new RunComparison(keys(runs, recipes), ledgers);
+    }
+
+    private static StepLedgerReader ledger(Path run) throws IOException {
+        return StepLedgerReader.open(new DirectoryStore(run), "");
+    }
+
+    private static Ledgers compare(StepLedgerReader first, StepLedgerReader other) throws IOException {
+        long last = Math.min(first.lastStep(), other.lastStep());
+        for (long step = 1; step <= last; step++) {
+            if (ReplayRule.decide(first.read(step), other.read(step)) instanceof ReplayRule.Differs) {
+                return new Ledgers(step - 1, true);
+            }
+        }
+        return new Ledgers(last, false);
+    }
+
+    private static Map<String, List<String>> keys(List<Path> runs, List<Map<String, String>> recipes) {
+        Map<String, List<String>> keys = new LinkedHashMap<>();
+        recipes.stream().flatMap(recipe -> recipe.keySet().stream()).distinct().forEach(key -> {
+            List<String> values =
+                    recipes.stream().map(recipe -> recipe.get(key)).toList();
+            long distinct = IntStream.range(0, runs.size())
+                    .filter(i -> !isOwnCopy(key, recipes.get(i), runs.get(i)))
+                    .mapToObj(values::get)
+                    .distinct()
+                    .count();
+            if (distinct > 1 && !key.equals("fork.run")) {
+                keys.put(key, values);
+            }
+        });
+        return keys;
+    }
+
+    /** A fork names its own copies of its parent's files, which is no difference. */
+    private static boolean isOwnCopy(String key, Map<String, String> recipe, Path run) {
+        return key.startsWith("model.")
+                && !"null".equals(recipe.get("fork.run"))
+                && String.valueOf(recipe.get(key)).startsWith("\"" + run + "/");
+    }
+}

@@ -1,0 +1,141 @@
+package org.steelworks.ops.run.history;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.Optional;
+import org.steelworks.checkpoint.catalog.CheckpointCatalog;
+import org.steelworks.checkpoint.format.CheckpointFacts;
+import org.steelworks.checkpoint.format.Manifest;
+import org.steelworks.checkpoint.format.ManifestText;
+import org.steelworks.checkpoint.store.AtomicPublish;
+import org.steelworks.checkpoint.store.DirectoryStore;
+import org.steelworks.core.hub.StepName;
+import org.steelworks.core.io.Disk;
+import org.steelworks.core.recipe.KeptInputs;
+import org.steelworks.core.recipe.Recipe;
+import org.steelworks.core.spec.ModelSource;
+import org.steelworks.core.spec.RunKind;
+import org.steelworks.core.spec.RunSpec;
+import org.steelworks.ops.remote.hub.RecordedModels;
+import org.steelworks.ops.run.files.FolderRecipe;
+import org.steelworks.ops.run.files.RunFolder;
+import org.steelworks.ops.run.files.RunLicence;
+import org.steelworks.ops.run.finetune.TuningRun;
+import org.steelworks.ops.run.finetune.TuningStart;
+import org.steelworks.ops.run.replay.RecordedRun;
+import org.steelworks.ops.run.replay.Replay;
+import org.steelworks.ops.run.replay.StepReplay;
+
+/**
+ * Gives a new run what it takes from another run: the state of a fork, or the weights of {@code RUN@STEP} as its start or
+ * DPO reference. It also copies the starting model's licence.
+ * Blocks on the disk, and for as long as a replay takes. Each method may be repeated after a crash.
+ */
+public final class RunOrigin {
+
+    private RunOrigin() {}
+
+    /**
+     * Does nothing for a run that has begun.
+     *
+     * @param dir the run's folder, absolute
+     * @param confined whether a reward program runs without the node's tokens
+     */
+    public static void prepare(Recipe recipe, Path dir, boolean confined, Replay.Listener listener) throws IOException {
+        prepare(recipe, dir, confined, false, listener);
+    }
+
+    /** The same for a run whose workers are on this machine. It refuses a fork that they could not replay. */
+    public static void prepareLocally(Recipe recipe, Path dir, Replay.Listener listener) throws IOException {
+        prepare(recipe, dir, false, true, listener);
+    }
+
+    private static void prepare(Recipe recipe, Path dir, boolean confined, boolean local, Replay.Listener listener)
+            throws IOException {
+        if (KeptInputs.hasBegun(dir)) {
+            return;
+        }
+        RunSpec spec = recipe.spec();
+        if (spec.fork() != null) {
+            try (RecordedRun parent = RecordedRun.open(Path.of(spec.fork().run()), null, confined)) {
+                new ForkFolder(parent, recipe, dir).make(local, listener);
+            }
+            return;
+        }
+        if (!TuningRun.isMade(dir) && !TuningStart.isCopied(spec.model().init(), dir)) {
+            writeStep(spec.model().init(), dir.resolve(TuningStart.STEP), confined, listener);
+            ModelSource model = spec.model();
+            RunLicence.keep(
+                    model.init() == null
+                            ? Optional.empty()
+                            : RunLicence.find(Path.of(model.init()), model.spec(), confined),
+                    dir);
+        }
+        if (spec.kind() == RunKind.DPO && !TuningRun.isMade(dir)) {
+            writeStep(spec.objective().dpo().reference(), dir.resolve(TuningRun.REFERENCE_STEP), confined, listener);
+        }
+    }
+
+    /** Writes the state of a model that is named as {@code RUN@STEP}. Downloads the base of a LoRA run if the cache has lost it. */
+    private static void writeStep(String model, Path state, boolean confined, Replay.Listener listener)
+            throws IOException {
+        new RecordedModels(confined)
+                .fetch(
+                        Optional.ofNullable(model)
+                                .filter(path -> !path.isEmpty())
+                                .map(Path::of)
+                                .flatMap(RecordedModels::missingBase),
+                        note -> listener.note(note));
+        Optional<StepName> name = Optional.ofNullable(model).map(Path::of).flatMap(StepName::of);
+        if (name.isEmpty() || Files.exists(state)) {
+            return;
+        }
+        Path unfinished = Path.of(state + ".tmp");
+        Disk.delete(unfinished);
+        try (RecordedRun run = RecordedRun.open(name.get().run(), null, confined)) {
+            long step = name.get().step();
+            StepFiles.writeModel(run, step, StepReplay.after(run, step), unfinished, listener);
+        }
+        Files.move(unfinished, state, StandardCopyOption.ATOMIC_MOVE);
+    }
+
+    /**
+     * Makes the checkpoints that a fork took from its parent its own. The fork's recipe digest covers its data, so it is known only once a node
+     * has opened them.
+     */
+    public static void adopt(RunFolder folder) throws IOException {
+        long step = folder.retention().forkStep();
+        if (step == 0 || FolderRecipe.digest(folder.dir()) != null) {
+            return;
+        }
+        DirectoryStore store = new DirectoryStore(folder.checkpoints());
+        CheckpointCatalog catalog = new CheckpointCatalog(store);
+        for (CheckpointCatalog.Listing earlier : catalog.list()) {
+            if (earlier.complete() && earlier.step() <= step) {
+                adopt(folder, store, earlier.checkpoint().manifest());
+            }
+        }
+    }
+
+    private static void adopt(RunFolder folder, DirectoryStore store, Manifest manifest) throws IOException {
+        CheckpointFacts old = manifest.facts();
+        if (old.base() != null && !old.base().digest().equals(folder.base().digest())) {
+            throw new IOException("the adapter in " + folder.checkpoints() + " was trained on other weights than "
+                    + folder.base().folder() + ": restore the parent's model.init, and fork it again");
+        }
+        CheckpointFacts own = new CheckpointFacts(
+                folder.recipeDigest(),
+                old.fingerprint(),
+                old.step(),
+                old.appliedSteps(),
+                old.dataLedger(),
+                old.nextSample(),
+                folder.model(),
+                folder.tokenizerDigest(),
+                folder.base());
+        new AtomicPublish(store)
+                .file(old.folder(), Manifest.FILE, ManifestText.write(Manifest.of(own, manifest.buckets())));
+    }
+}

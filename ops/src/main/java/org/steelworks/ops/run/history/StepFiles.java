@@ -1,0 +1,115 @@
+package org.steelworks.ops.run.history;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import org.steelworks.checkpoint.catalog.CheckpointFolder;
+import org.steelworks.checkpoint.catalog.CheckpointLocation;
+import org.steelworks.checkpoint.catalog.CheckpointPublisher;
+import org.steelworks.checkpoint.huggingface.AdaptedModel;
+import org.steelworks.checkpoint.ledger.StepLedgerFile;
+import org.steelworks.checkpoint.ledger.StepPrefix;
+import org.steelworks.core.generation.Fingerprint;
+import org.steelworks.core.hub.StepName;
+import org.steelworks.core.io.Disk;
+import org.steelworks.ops.run.files.FileCopies;
+import org.steelworks.ops.run.files.RunFolder;
+import org.steelworks.ops.run.files.RunLicence;
+import org.steelworks.ops.run.files.RunTokenizer;
+import org.steelworks.ops.run.finetune.TuningRun;
+import org.steelworks.ops.run.replay.RecordedRun;
+import org.steelworks.ops.run.replay.Replay;
+import org.steelworks.ops.run.replay.StepReplay;
+
+/** The state of a run after a step, as files. Blocks on the disk, and for as long as a replay takes. */
+public final class StepFiles {
+
+    /** Gives a new folder, which the caller deletes later. */
+    @FunctionalInterface
+    public interface Scratch {
+        Path folder() throws IOException;
+    }
+
+    private StepFiles() {}
+
+    /**
+     * A folder that opens as the model of a step: the run's own checkpoint if it keeps one, and else a replay.
+     *
+     * @param confined whether a reward program runs without the node's tokens
+     */
+    public static Path model(StepName name, boolean confined, Scratch scratch, Replay.Listener listener)
+            throws IOException {
+        try (RecordedRun run = RecordedRun.open(name.run(), null, confined)) {
+            StepReplay replay = StepReplay.after(run, name.step());
+            Optional<Path> kept = replay.kept().map(checkpoint -> Path.of(checkpoint.name()));
+            // a checkpoint that is stored elsewhere does not lead to the run's tokenizer and chat template
+            if (kept.isPresent() && RunFolder.of(kept.get()).equals(run.dir())) {
+                return kept.get();
+            }
+            Path folder = scratch.folder();
+            writeModel(run, name.step(), replay, folder, listener);
+            return folder;
+        }
+    }
+
+    /** Writes the part of a run's folder that export and inference read, as it was after a step. */
+    static void writeModel(RecordedRun run, long step, StepReplay replay, Path folder, Replay.Listener listener)
+            throws IOException {
+        writeCheckpoint(replay, folder.resolve(CheckpointLocation.FOLDER), listener);
+        copyTokenizer(run, folder);
+        RunLicence.keep(RunLicence.kept(run.dir()), folder);
+        if (run.spec().kind().tunes()) {
+            FileCopies.linkModel(run.dir().resolve(TuningRun.FOLDER), folder.resolve(TuningRun.FOLDER));
+        }
+        if (run.spec().model().spec().hasLora()) {
+            run.fetchStart(listener::note);
+            linkStart(run, folder);
+        }
+        Files.copy(run.dir().resolve(RunFolder.RECIPE), folder.resolve(RunFolder.RECIPE));
+        prefix(run, StepLedgerFile.FILE, step).copyTo(folder);
+    }
+
+    /** An adapter's checkpoint looks for its base in the run around it first. */
+    private static void linkStart(RecordedRun run, Path folder) throws IOException {
+        Files.createSymbolicLink(
+                folder.resolve(AdaptedModel.START), Path.of(run.spec().model().init()));
+    }
+
+    /** @return the fingerprint of the workers that computed the step */
+    static Fingerprint writeCheckpoint(StepReplay replay, Path checkpoints, Replay.Listener listener)
+            throws IOException {
+        if (replay.kept().isEmpty()) {
+            return replay.replay(listener, state -> {
+                state.save(checkpoints);
+                return state.fingerprint();
+            });
+        }
+        linkCheckpoint(replay.kept().get(), checkpoints);
+        return replay.kept().get().manifest().facts().fingerprint();
+    }
+
+    static void linkCheckpoint(CheckpointFolder checkpoint, Path checkpoints) throws IOException {
+        Path copy = checkpoints.resolve(checkpoint.manifest().facts().folder());
+        FileCopies.link(Path.of(checkpoint.name()), copy);
+        Files.deleteIfExists(copy.resolve(CheckpointPublisher.TIMED));
+        Disk.sync(checkpoints);
+    }
+
+    static void copyTokenizer(RecordedRun run, Path folder) throws IOException {
+        List<Path> places = RunTokenizer.places(run.dir());
+        if (!places.isEmpty()) {
+            RunTokenizer.copy(places.get(0), folder);
+        }
+    }
+
+    static StepPrefix prefix(RecordedRun run, String file, long step) throws IOException {
+        return StepPrefix.of(run.dir().resolve(file), step).orElseThrow(() -> notWritten(run, file, step));
+    }
+
+    static IOException notWritten(RecordedRun run, String file, long step) {
+        return new IOException(run.dir().resolve(file) + " does not have step " + step
+                + " yet: try again in a moment if the run is training, and otherwise choose an earlier step");
+    }
+}

@@ -1,0 +1,198 @@
+package org.steelworks.ops.run.history;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.IntPredicate;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
+import org.steelworks.core.example.MarkedToken;
+import org.steelworks.core.example.PairSample;
+import org.steelworks.core.example.PromptSample;
+import org.steelworks.core.ledger.DataLedger;
+import org.steelworks.core.ledger.StepRecord;
+import org.steelworks.core.spec.DataSpec;
+import org.steelworks.core.spec.ObjectiveSpec;
+import org.steelworks.core.spec.RunSpec;
+import org.steelworks.data.growth.DataRecord;
+import org.steelworks.data.order.SampleOrder;
+import org.steelworks.data.shard.SampleFinder;
+import org.steelworks.ops.remote.s3.S3Copies;
+import org.steelworks.ops.remote.s3.S3Input;
+import org.steelworks.ops.remote.s3.S3Progress;
+import org.steelworks.ops.run.data.RunDataState;
+import org.steelworks.ops.run.files.RunTokenizer;
+import org.steelworks.ops.run.replay.RecordedRun;
+import org.steelworks.text.tokens.Tokenizer;
+
+/** The samples of a run's steps as text. Only reads; blocks on the disk. Not thread-safe. */
+public final class StepSamples implements AutoCloseable {
+
+    private final RecordedRun run;
+    private final RunSpec spec;
+    private final SampleFinder finder;
+    private final S3Copies copies = new S3Copies(S3Progress.NONE);
+    /** Null where the run has none. */
+    private final Tokenizer tokenizer;
+
+    public StepSamples(RecordedRun run) throws IOException {
+        this.run = run;
+        this.spec = run.spec();
+        DataRecord record = ForkChanges.record(run);
+        DataLedger ledger =
+                record.ledger(RunDataState.weights(spec), spec.train().globalBatch());
+        List<Path> roots = paths(run);
+        this.finder = new SampleFinder(
+                        record,
+                        ledger,
+                        SampleOrder.of(spec.data().order(), spec.train().seed(), ledger),
+                        spec.objective() == null
+                                ? spec.data().blockLength()
+                                : spec.objective().sampleLength(),
+                        roots)
+                .fetching(this::fetch);
+        if (RunTokenizer.places(run.dir()).isEmpty() && !S3Copies.areComplete(S3Input.shards(spec, S3Input.Part.ALL))) {
+            try {
+                fetch(file -> file.getParent().endsWith(RunTokenizer.FOLDER));
+            } catch (IOException | RuntimeException e) {
+                copies.close();
+                throw e;
+            }
+        }
+        // steel pack leaves the tokenizer beside the shards
+        Optional<Path> words = Stream.concat(
+                        RunTokenizer.places(run.dir()).stream(),
+                        roots.stream().map(root -> root.resolve(RunTokenizer.FOLDER)))
+                .filter(Files::isDirectory)
+                .findFirst();
+        this.tokenizer = words.isEmpty() ? null : Tokenizer.open(words.get());
+    }
+
+    /** A step needs few shards, so only those are downloaded. */
+    private void fetch(Predicate<Path> wanted) throws IOException {
+        for (S3Input input :
+                S3Input.among(spec.data().train().stream().map(DataSpec.ShardSource::path), S3Input.Part.ALL)) {
+            copies.fetch(input.url(), wanted);
+        }
+    }
+
+    /** The files and folders that hold a run's samples. */
+    public static List<Path> paths(RecordedRun run) throws IOException {
+        Stream<String> added =
+                ForkChanges.record(run).additions().stream().flatMap(addition -> addition.paths().stream());
+        return Stream.concat(run.spec().data().train().stream().map(DataSpec.ShardSource::path), added)
+                .map(Path::of)
+                .toList();
+    }
+
+    /** The numbers of a step's samples. */
+    public List<Long> numbers(long step) throws IOException {
+        run.requireStep(step, 1);
+        StepRecord record = run.ledger().read(step);
+        return LongStream.range(record.firstSample(), record.endSample())
+                .boxed()
+                .toList();
+    }
+
+    /** In fine-tuning rows, the tokens that count in the loss are between « and ». */
+    public Sample sample(long number) throws IOException {
+        SampleFinder.Found found = finder.find(number);
+        boolean rows = spec.objective() != null && spec.objective().grpo() == null;
+        return new Sample(
+                number,
+                found.shard(),
+                found.block(),
+                found.sources(),
+                run.recipeOf(number / spec.train().globalBatch() + 1)
+                        .spec()
+                        .train()
+                        .skips(number),
+                text(found.numbers(), i -> rows && MarkedToken.isLearnt(found.numbers()[i]), "«", "»"));
+    }
+
+    /** A sample's text with the tokens at some of its positions between ⟦ and ⟧. */
+    String marked(int[] sample, IntPredicate positions) {
+        return text(sample, positions, "⟦", "⟧");
+    }
+
+    private String text(int[] sample, IntPredicate marked, String open, String close) {
+        ObjectiveSpec objective = spec.objective();
+        if (objective != null && objective.grpo() != null) {
+            return decode(PromptSample.prompt(sample));
+        }
+        if (objective == null || objective.dpo() == null) {
+            return row(sample, 0, sample.length, marked, open, close);
+        }
+        int width = PairSample.rows(sample, 1).length / 2;
+        return "chosen: " + row(sample, 0, width, marked, open, close) + "\nrejected: "
+                + row(sample, width, 2 * width, marked, open, close);
+    }
+
+    /** A mark never splits a character that has several tokens. */
+    private String row(int[] sample, int from, int limit, IntPredicate marked, String open, String close) {
+        int end = limit;
+        while (end > from && MarkedToken.isPadding(sample[end - 1])) {
+            end--;
+        }
+        List<String> pieces = new ArrayList<>();
+        List<Boolean> marks = new ArrayList<>();
+        int start = from;
+        boolean mark = false;
+        for (int i = from; i < end; i++) {
+            mark |= marked.test(i);
+            String piece = decode(
+                    Arrays.stream(sample, start, i + 1).map(MarkedToken::id).toArray());
+            // a character has at most four bytes
+            if (!piece.endsWith("\uFFFD") || i - start >= 3 || i == end - 1) {
+                pieces.add(piece);
+                marks.add(mark);
+                start = i + 1;
+                mark = false;
+            }
+        }
+        if (!marks.contains(true)) {
+            return decode(Arrays.stream(sample, from, end).map(MarkedToken::id).toArray());
+        }
+        StringBuilder text = new StringBuilder();
+        for (int i = 0; i < pieces.size(); i++) {
+            text.append(i > 0 && tokenizer == null ? " " : "");
+            text.append(marks.get(i) && (i == 0 || !marks.get(i - 1)) ? open : "")
+                    .append(pieces.get(i));
+            text.append(marks.get(i) && (i == pieces.size() - 1 || !marks.get(i + 1)) ? close : "");
+        }
+        return text.toString();
+    }
+
+    private String decode(int[] ids) {
+        return tokenizer == null
+                ? Arrays.stream(ids).mapToObj(Integer::toString).collect(Collectors.joining(" "))
+                : tokenizer.decode(ids, false);
+    }
+
+    SampleFinder finder() {
+        return finder;
+    }
+
+    /** The samples from a step on that are one of these blocks. A block recurs in each epoch. */
+    List<Long> samplesOf(Set<Long> blocks, long step) {
+        long first = (step - 1) * spec.train().globalBatch();
+        return finder.samplesOf(
+                blocks, first, spec.train().steps() * spec.train().globalBatch());
+    }
+
+    @Override
+    public void close() {
+        finder.close();
+        copies.close();
+        if (tokenizer != null) {
+            tokenizer.close();
+        }
+    }
+}

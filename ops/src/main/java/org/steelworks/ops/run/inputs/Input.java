@@ -1,0 +1,35 @@
+package org.steelworks.ops.run.inputs;
+
+import java.nio.file.Path;
+import org.steelworks.core.hub.HubName;
+import org.steelworks.core.recipe.RecipeUse;
+import org.steelworks.core.s3.S3Url;
+
+/** One thing outside its recipe that a job uses. Paths are absolute. */
+public sealed interface Input {
+    /** The recipe key that leads to it. */
+    String key();
+
+    /** A file, or a folder with everything in it. */
+    record Read(String key, Path path) implements Input {}
+
+    /** A model on the hub, or its copy in the cache. */
+    record HubModel(String key, HubName name) implements Input {}
+
+    /** An object in S3, or a folder of them. No object there can name further inputs. */
+    record Stored(String key, S3Url url, boolean writes) implements Input {}
+
+    /** A reward command. */
+    record Program(RecipeUse.Program command) implements Input {
+        @Override
+        public String key() {
+            return command.key();
+        }
+    }
+
+    /** A folder for the job's results. */
+    record Output(String key, Path path) implements Input {}
+
+    /** The folder of another run, to which the job adds files. */
+    record RunOutput(String key, Path run) implements Input {}
+}

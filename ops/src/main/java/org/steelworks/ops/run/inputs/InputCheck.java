@@ -1,0 +1,15 @@
+package org.steelworks.ops.run.inputs;
+
+import java.nio.file.Path;
+
+/** Judges the inputs of a job as {@link InputResolver} finds them. */
+public interface InputCheck {
+    /** Throws unless the job may use the input. */
+    void require(Input input);
+
+    /** Whether the result may depend on the existence of this path. */
+    boolean mayProbe(Path path);
+
+    /** Called for an allowed path that could name other files, but does not exist. The search continues if this returns. */
+    void missing(String key, Path path);
+}

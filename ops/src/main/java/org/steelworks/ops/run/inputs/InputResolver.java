@@ -1,0 +1,449 @@
+package org.steelworks.ops.run.inputs;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.InvalidPathException;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.steelworks.checkpoint.catalog.CheckpointCatalog;
+import org.steelworks.checkpoint.catalog.CheckpointFolder;
+import org.steelworks.checkpoint.catalog.CheckpointLocation;
+import org.steelworks.checkpoint.format.FormatException;
+import org.steelworks.checkpoint.format.Manifest;
+import org.steelworks.checkpoint.huggingface.AdaptedModel;
+import org.steelworks.checkpoint.huggingface.PeftConfig;
+import org.steelworks.checkpoint.store.DirectoryStore;
+import org.steelworks.core.hub.HubName;
+import org.steelworks.core.hub.StepName;
+import org.steelworks.core.job.JobInputs;
+import org.steelworks.core.recipe.KeptInputs;
+import org.steelworks.core.recipe.RecipeException;
+import org.steelworks.core.recipe.RecipeReader;
+import org.steelworks.core.recipe.RecipeUse;
+import org.steelworks.core.recipe.RecipeUse.Purpose;
+import org.steelworks.core.recipe.RecipeUses;
+import org.steelworks.data.clean.recipe.OperatorRecipeException;
+import org.steelworks.data.clean.recipe.OperatorRecipeReader;
+import org.steelworks.data.growth.DataRecord;
+import org.steelworks.data.shard.ShardCopies;
+import org.steelworks.ops.platform.child.TaskProgress;
+import org.steelworks.ops.remote.hub.Hub;
+import org.steelworks.ops.remote.hub.HubSettings;
+import org.steelworks.ops.run.files.RunDataFile;
+import org.steelworks.ops.run.files.RunFolder;
+import org.steelworks.ops.run.files.RunLicence;
+import org.steelworks.ops.run.files.RunTokenizer;
+
+/**
+ * Follows a recipe of any kind to every file, model and program that its job will use, including those that other files name. It
+ * opens a file only after the file has passed the check. A node runs it in a child process. For one recipe and one thread.
+ */
+public final class InputResolver {
+    /** The folder of a recipe whose relative paths must not exist. */
+    public static final Path NO_FOLDER = Path.of("/nonexistent");
+
+    private static final ObjectMapper JSON = new ObjectMapper();
+    private static final String ROWS = "examples/rows.json";
+    private static final String PROMPT = "examples/prompt.json";
+    /** A checkpoint, the folder of checkpoints, and the run. */
+    private static final int RUN_LEVELS = 3;
+
+    private final InputCheck check;
+    private final HubSettings hub;
+    private final TaskProgress progress;
+    private final List<Input> inputs = new ArrayList<>();
+    /** Runs that were followed already. The starting model of one may be a step of itself. */
+    private final Set<Path> replayed = new HashSet<>();
+
+    /** The models that those runs name. They may be deleted, because a run keeps its own copies. */
+    private final Set<Path> copied = new HashSet<>();
+
+    public InputResolver(InputCheck check, HubSettings hub, TaskProgress progress) {
+        this.progress = progress;
+        this.check = check;
+        this.hub = hub;
+    }
+
+    /** The text of a recipe file. */
+    public String text(Path file) {
+        return parse("recipe", file, text -> {
+            uses(text, file.toString(), file.getParent());
+            return text;
+        });
+    }
+
+    /**
+     * The inputs of a recipe, each of which has passed the check.
+     *
+     * @param folder against which relative paths are resolved
+     * @throws RecipeException if the text itself is not valid
+     * @throws InvalidInput if a file that it leads to is not valid
+     */
+    public JobInputs resolve(String text, String name, Path folder) {
+        return resolve(uses(text, name, folder));
+    }
+
+    /** The same for a stored job, without the inputs that its run has copied into its folder. */
+    public JobInputs resolveStored(String text, Path dir) {
+        Set<String> replaced = KeptInputs.replacedKeys(text, dir);
+        return resolve(uses(text, RunFolder.RECIPE, dir).stream()
+                .filter(use -> !replaced.contains(use.key()))
+                .toList());
+    }
+
+    private JobInputs resolve(List<RecipeUse> uses) {
+        // a fork names the same models as its parent, which therefore comes first
+        uses.stream()
+                .sorted(Comparator.comparing(
+                        use -> !(use instanceof RecipeUse.File file && file.purpose() == Purpose.FORKED_RUN)))
+                .forEach(this::follow);
+        return new JobInputs(
+                withStored(all(Input.Read.class, read -> read.path().normalize().toString()), false),
+                withStored(all(Input.RunOutput.class, output -> output.run().toString()), true),
+                all(Input.HubModel.class, model -> model.name().repository()),
+                all(Input.Program.class, program -> program.command().resolved()));
+    }
+
+    private List<String> withStored(List<String> paths, boolean writes) {
+        Stream<String> urls = all(Input.Stored.class, stored -> stored).stream()
+                .filter(stored -> stored.writes() == writes)
+                .map(stored -> stored.url().toString());
+        return Stream.concat(paths.stream(), urls).distinct().toList();
+    }
+
+    private <I extends Input, T> List<T> all(Class<I> type, Function<I, T> value) {
+        return inputs.stream()
+                .filter(type::isInstance)
+                .map(type::cast)
+                .map(value)
+                .distinct()
+                .toList();
+    }
+
+    private void add(Input input) {
+        check.require(input);
+        inputs.add(input);
+    }
+
+    private void read(String key, Path path) {
+        progress.activity(key + ": checking " + path);
+        add(new Input.Read(key, path));
+    }
+
+    /** A model folder that a run recorded. It may be a snapshot in the hub cache. */
+    private void recordedModel(String key, Path folder) {
+        HubName.ofSnapshot(folder)
+                .filter(name -> Hub.cacheOnly(hub).folder(name).equals(folder))
+                .ifPresentOrElse(name -> add(new Input.HubModel(key, name)), () -> read(key, folder));
+    }
+
+    /** What the recipe and its stages name themselves. */
+    public List<RecipeUse> uses(String text, String name, Path folder) {
+        return RecipeUses.of(text, name, folder, this::parse);
+    }
+
+    private void follow(RecipeUse use) {
+        if (use instanceof RecipeUse.File file) {
+            follow(file);
+        } else if (use instanceof RecipeUse.Stored stored) {
+            add(new Input.Stored(stored.key(), stored.url(), stored.writes()));
+        } else {
+            add(new Input.Program((RecipeUse.Program) use));
+        }
+    }
+
+    private void follow(RecipeUse.File use) {
+        String key = use.key();
+        Path path = use.path();
+        if (use.hub().isPresent()
+                && (path.startsWith(NO_FOLDER) || (check.mayProbe(path) && !Files.exists(StepName.folderOf(path))))) {
+            add(new Input.HubModel(key, use.hub().get()));
+            return;
+        }
+        Runnable follow =
+                switch (use.purpose()) {
+                    case DATA -> () -> read(key, path);
+                    case MODEL -> () -> model(key, withoutStep(key, path));
+                    case FORKED_RUN -> () -> recordedRun(key, path, false);
+                    case SCORED_MODEL -> () -> scoredModel(key, withoutStep(key, path));
+                    case OPERATORS -> () -> operators(key, path);
+                    case VERIFIED_RUN -> () -> recordedRun(key, path, true);
+                    case HELD_CHECKPOINTS -> () -> heldCheckpoints(key, path);
+                    case OUTPUT -> () -> add(new Input.Output(key, path));
+                };
+        follow.run();
+    }
+
+    /** The path itself, or the run of {@code RUN@STEP}. A step is replayed, so everything that the run names is checked. */
+    private Path withoutStep(String key, Path path) {
+        // whether a folder exists is only revealed where the token may read
+        Optional<StepName> step = StepName.of(path).filter(name -> check.mayProbe(name.run()));
+        step.ifPresent(name -> recordedRun(key, name.run(), false));
+        return step.map(StepName::run).orElse(path);
+    }
+
+    /** The tokenizer, the licence and the chat template of a checkpoint come from the run around it. */
+    private void model(String key, Path path) {
+        existing(key, path);
+        if (PeftConfig.isIn(path)) {
+            peftBase(key, path);
+            return;
+        }
+        if (!Files.isDirectory(path) || Files.isRegularFile(path.resolve("config.json"))) {
+            return;
+        }
+        checkpointBases(key, path);
+        for (Path run : around(path)) {
+            ifPresent(key, run.resolve(RunLicence.FOLDER));
+            // the folder that a recipe names as its tokenizer may have any name
+            if (run.equals(path.getParent()) || Files.exists(run.resolve(RunTokenizer.FOLDER))) {
+                Stream.of(RunTokenizer.FOLDER, PROMPT, ROWS).forEach(name -> ifPresent(key, run.resolve(name)));
+                if (Files.exists(run.resolve(ROWS)) && !Files.exists(run.resolve(PROMPT))) {
+                    ifPresent(key, run.resolve(RunFolder.RECIPE));
+                    recordedModel(key, recorded(json(key, run.resolve(ROWS)), "start"));
+                }
+            }
+            if (Files.exists(run.resolve(RunFolder.RECIPE))
+                    && KeptInputs.tokenizer(run).isPresent()) {
+                // the run has all that is looked for
+                break;
+            }
+        }
+    }
+
+    /** An adapter names its base model, which is read with it. */
+    private void peftBase(String key, Path folder) {
+        PeftConfig config;
+        try {
+            config = PeftConfig.read(folder);
+        } catch (IOException | FormatException | IllegalArgumentException e) {
+            throw new InvalidInput(
+                    key + ": " + folder.resolve(PeftConfig.FILE)
+                            + " is damaged, or has an option that is not supported",
+                    "The cluster does not quote files. Check a copy with steel generate");
+        }
+        Path named = config.namedBase();
+        Optional<HubName> onHub = config.baseAsHubName();
+        if (onHub.isPresent()) {
+            add(new Input.HubModel(key, onHub.get()));
+        } else {
+            existing(key, named);
+        }
+        // one refusal covers all other cases, so that it reveals nothing about the node's working folder
+        if (!config.localBase().equals(Optional.of(named).filter(Files::exists))) {
+            throw new InvalidInput(
+                    key + ": the base model of the adapter " + folder + " is not a folder at " + named,
+                    "Give a hub name, an absolute path, or a path relative to the adapter in " + PeftConfig.FILE);
+        }
+    }
+
+    /** So does each checkpoint of a LoRA run. Until the first one is written, the run's recipe says which hub model that will be. */
+    private void checkpointBases(String key, Path path) {
+        Path recipe = path.resolve(RunFolder.RECIPE);
+        List<CheckpointFolder> checkpoints = checkpoints(key, path);
+        checkpoints.stream()
+                .filter(checkpoint -> checkpoint.manifest().facts().base() != null)
+                .map(AdaptedModel::baseFolder)
+                .distinct()
+                .forEach(base -> recordedModel(key, base));
+        if (checkpoints.isEmpty() && Files.isRegularFile(recipe)) {
+            Map<String, String> values = parse(key, recipe, text -> RecipeReader.texts(text, RunFolder.RECIPE, path));
+            HubName.parse(values.getOrDefault("model.init", "").replace("\"", ""))
+                    .filter(base -> !values.getOrDefault("lora.rank", "0").equals("0"))
+                    .ifPresent(base -> add(new Input.HubModel(key, base)));
+        }
+    }
+
+    private static List<CheckpointFolder> checkpoints(String key, Path path) {
+        try {
+            return Files.exists(path.resolve(Manifest.FILE))
+                    ? List.of(CheckpointFolder.open(new DirectoryStore(path), ""))
+                    : CheckpointLocation.catalog(path).list().stream()
+                            .filter(CheckpointCatalog.Listing::complete)
+                            .map(CheckpointCatalog.Listing::checkpoint)
+                            .toList();
+        } catch (IOException | FormatException e) {
+            throw invalid(key, path, "is damaged");
+        }
+    }
+
+    private void scoredModel(String key, Path path) {
+        model(key, path);
+        for (Path folder : around(path)) {
+            boolean holdsCheckpoints = folder.equals(path)
+                    ? Files.isDirectory(folder.resolve(CheckpointLocation.FOLDER))
+                    : path.startsWith(folder.resolve(CheckpointLocation.FOLDER));
+            boolean exported = Files.isRegularFile(path.resolve("config.json"))
+                    && !path.getFileName().toString().startsWith("step-");
+            if (holdsCheckpoints || (!exported && Files.exists(folder.resolve(RunFolder.RECIPE)))) {
+                add(new Input.RunOutput(key, folder));
+            }
+        }
+    }
+
+    private void heldCheckpoints(String key, Path path) {
+        read(key, path);
+        if (path.endsWith(CheckpointLocation.FOLDER)) {
+            add(new Input.RunOutput(key, path.getParent()));
+        }
+    }
+
+    private void operators(String key, Path file) {
+        if (!existing(key, file)) {
+            return;
+        }
+        parse(key, file, text -> OperatorRecipeReader.namedModels(file.toString(), text))
+                .forEach(model -> read(key, model));
+        ifPresent(key, file.resolveSibling("models"));
+    }
+
+    /**
+     * A replay runs the recipe in the run's folder, with its reward command and the data that was added later.
+     *
+     * @param writes whether the job adds files to that folder
+     */
+    public void recordedRun(String key, Path run, boolean writes) {
+        if (!existing(key, run)) {
+            return;
+        }
+        if (writes) {
+            add(new Input.RunOutput(key, run));
+        }
+        if (!replayed.add(run)) {
+            return;
+        }
+        for (RecipeUse use : parse(key, run.resolve(RunFolder.RECIPE), text -> uses(text, RunFolder.RECIPE, run))) {
+            String inner = key + ": " + use.key();
+            if (use instanceof RecipeUse.Program program) {
+                add(new Input.Program(new RecipeUse.Program(inner, program.written(), program.resolved())));
+            } else if (use instanceof RecipeUse.Stored stored && !stored.writes()) {
+                add(new Input.Stored(inner, stored.url(), false));
+            } else if (use instanceof RecipeUse.File file && file.purpose() != Purpose.FORKED_RUN) {
+                if (file.purpose() == Purpose.VERIFIED_RUN) {
+                    throw invalid(key, run, "is a verification, not a training run");
+                }
+                Purpose purpose = file.purpose() == Purpose.OUTPUT ? Purpose.HELD_CHECKPOINTS : file.purpose();
+                if (purpose == Purpose.MODEL && KeptInputs.hasBegun(run)) {
+                    copied.add(file.path());
+                }
+                follow(new RecipeUse.File(inner, purpose, file.path(), file.hub()));
+            }
+        }
+        keptInputs(key, run);
+    }
+
+    /**
+     * What the files of a run from a mirror lead to, apart from its recipe. The folder is moved after this check, so it may have no
+     * relative path that leaves it.
+     */
+    public void restoredRun(String key, Path run) {
+        for (Path copy : List.of(run.resolve(KeptInputs.START), run.resolve(KeptInputs.TOKENIZER))) {
+            if (PeftConfig.isIn(copy)) {
+                throw invalid(key, copy, "is an adapter, which no run keeps there");
+            }
+            if (Files.exists(copy)) {
+                checkpointBases(key, copy);
+            }
+        }
+        if (Files.exists(run.resolve(ROWS))
+                && json(key, run.resolve(ROWS)).findValuesAsText("folder").stream()
+                        .anyMatch(rows -> rows.contains(".."))) {
+            throw invalid(key, run.resolve(ROWS), "names rows outside its folder");
+        }
+        checkpointBases(key, run);
+        keptInputs(key, run);
+    }
+
+    private void keptInputs(String key, Path run) {
+        if (Files.exists(run.resolve(ROWS))) {
+            JsonNode made = json(key, run.resolve(ROWS));
+            recordedModel(key, KeptInputs.start(run).orElse(recorded(made, "start")));
+            recordedModel(key, KeptInputs.tokenizer(run).orElse(recorded(made, "tokenizer")));
+            made.findValuesAsText("folder")
+                    .forEach(rows -> read(key, run.resolve(ROWS).resolveSibling(rows)));
+        }
+        addedData(key, run);
+    }
+
+    private void addedData(String key, Path run) {
+        DataRecord record;
+        try {
+            record = RunDataFile.read(run);
+        } catch (IOException e) {
+            throw invalid(key, run.resolve(RunDataFile.FILE), "is damaged");
+        }
+        if (record != null) {
+            record.additions().stream()
+                    .flatMap(addition -> addition.paths().stream())
+                    .forEach(path ->
+                            read(key, ShardCopies.NONE.here(Path.of(path)).toAbsolutePath()));
+        }
+    }
+
+    private static List<Path> around(Path path) {
+        return Stream.iterate(path, Objects::nonNull, Path::getParent)
+                .limit(RUN_LEVELS)
+                .toList();
+    }
+
+    private static Path recorded(JsonNode made, String field) {
+        return Path.of(made.path(field).asText()).toAbsolutePath();
+    }
+
+    private void ifPresent(String key, Path path) {
+        if (Files.exists(path, LinkOption.NOFOLLOW_LINKS)) {
+            read(key, path);
+        }
+    }
+
+    private boolean existing(String key, Path path) {
+        read(key, path);
+        boolean exists = Files.exists(path);
+        if (!exists && !copied.contains(path)) {
+            check.missing(key, path);
+        }
+        return exists;
+    }
+
+    private JsonNode json(String key, Path file) {
+        read(key, file);
+        try {
+            return JSON.readTree(file.toFile());
+        } catch (IOException e) {
+            throw invalid(key, file, "is damaged");
+        }
+    }
+
+    /** Parses a file that the caller did not send, so the parser's message, which quotes the file, is dropped. */
+    private <T> T parse(String key, Path file, Function<String, T> parser) {
+        existing(key, file);
+        try {
+            if (!Files.isRegularFile(file) || Files.size(file) > RecipeReader.MAX_BYTES) {
+                throw invalid(key, file, "is not a file of at most " + RecipeReader.MAX_BYTES + " bytes");
+            }
+            return parser.apply(Files.readString(file));
+        } catch (IOException e) {
+            throw invalid(key, file, "cannot be read as UTF-8 text");
+        } catch (RecipeException | OperatorRecipeException | InvalidPathException e) {
+            throw invalid(key, file, "is not a valid recipe");
+        }
+    }
+
+    private static InvalidInput invalid(String key, Path file, String what) {
+        return new InvalidInput(
+                key + ": " + file + " " + what,
+                "The cluster does not quote files. Check a copy with steel config validate, or with steel prepare for operators");
+    }
+}

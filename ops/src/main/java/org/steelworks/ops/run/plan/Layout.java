@@ -1,0 +1,70 @@
+package org.steelworks.ops.run.plan;
+
+import org.steelworks.core.generation.Machines;
+import org.steelworks.core.model.ParameterTable;
+import org.steelworks.core.spec.RunSpec;
+import org.steelworks.gpu.plan.TrafficPlan;
+
+/**
+ * Where a run's workers are.
+ *
+ * @param workers in all
+ * @param machines like this one
+ * @param lab whether the machines share this machine's CPUs, as those of {@code steel lab} do
+ */
+public record Layout(int workers, int machines, boolean lab) {
+    /** A machine's node, its media driver and the workers' polling threads use this part of a core. Measured in the lab. */
+    private static final double BACKGROUND_CORES = 0.2;
+
+    /** The same with several machines, whose drivers also poll the network and whose nodes watch each other. */
+    private static final double NETWORK_BACKGROUND_CORES = 0.28;
+
+    /** On a machine with less than a core, these threads wait for the CPU too. Measured with three lab machines on two cores. */
+    private static final double MAX_BACKGROUND_SHARE = 0.35;
+
+    public static Layout local(int workers) {
+        return new Layout(workers, 1, false);
+    }
+
+    /** Workers of the fullest machine. */
+    public int perMachine() {
+        return (workers + machines - 1) / machines;
+    }
+
+    /** Another number of machines, each with as many workers. */
+    public Layout withMachines(int count) {
+        return new Layout(perMachine() * count, count, lab);
+    }
+
+    /** Workers that compute on this host. */
+    public int onHost() {
+        return lab ? workers : perMachine();
+    }
+
+    /** Cores that one machine has for computing and for transfers. */
+    public double cores() {
+        double all = Runtime.getRuntime().availableProcessors() / (lab ? (double) machines : 1);
+        return Math.max(
+                all * (1 - MAX_BACKGROUND_SHARE), all - (machines > 1 ? NETWORK_BACKGROUND_CORES : BACKGROUND_CORES));
+    }
+
+    /** Holders of each bucket. */
+    public int replicas(RunSpec run) {
+        return Math.min(run.cluster().replicas(), activeWorkers(run));
+    }
+
+    /** A worker without a leaf stays idle. */
+    int activeWorkers(RunSpec run) {
+        return (int) Math.min(workers, run.train().leaves());
+    }
+
+    /** What a step sends between the machines. */
+    public TrafficPlan traffic(RunSpec run) {
+        int active = activeWorkers(run);
+        return TrafficPlan.of(
+                ParameterTable.of(run.model().spec()),
+                run.train(),
+                Machines.even(Math.min(machines, active), active),
+                replicas(run));
+    }
+}

@@ -1,0 +1,189 @@
+package org.steelworks.ops.run.plan;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.ToDoubleFunction;
+import java.util.stream.Stream;
+import org.steelworks.core.generation.Base;
+import org.steelworks.core.id.RunId;
+import org.steelworks.core.model.ParameterTable;
+import org.steelworks.core.protocol.RunSetup;
+import org.steelworks.core.spec.ModelSpec;
+import org.steelworks.core.spec.ObjectiveSpec;
+import org.steelworks.core.spec.RunSpec;
+import org.steelworks.core.spec.TrainSpec;
+import org.steelworks.core.tensor.BufferSource;
+import org.steelworks.gpu.kernel.DeviceSettings;
+import org.steelworks.gpu.kernel.DeviceThread;
+import org.steelworks.gpu.kernel.KernelLibrary;
+import org.steelworks.gpu.plan.NetworkPlan;
+import org.steelworks.gpu.plan.PacePlan;
+import org.steelworks.gpu.plan.PacePlan.Shape;
+import org.steelworks.gpu.plan.PacePlan.Times;
+import org.steelworks.gpu.tensor.Placement;
+import org.steelworks.gpu.train.RunDevice;
+import org.steelworks.gpu.train.StepSpecs;
+import org.steelworks.gpu.train.TrainStep;
+import org.steelworks.ops.platform.machine.CudaDevices;
+import org.steelworks.ops.run.finetune.Workload;
+
+/** Trains models of a run's shape but of few layers for a few steps, on random tokens, to see how fast this machine is. */
+public final class PaceProbe {
+    /** Steps of a model. The first one warms up, and the median of the others counts. */
+    private static final int STEPS = 4;
+    /** One layer's time is a small difference of two measurements, so the deeper model has as many layers as are cheap. */
+    private static final int MAX_LAYERS = 6;
+
+    private static final long MAX_LAYER_PARAMETERS = 20_000_000;
+
+    /** Each copy of the probe takes the memory of a few layers. */
+    private static final int MAX_COPIES = 4;
+
+    private static final long SEED = 1;
+
+    private final RunSpec run;
+    private final Workload workload;
+    /** With the rows of all answers. */
+    private final TrainSpec train;
+
+    private final Shape shape;
+    private final Times times;
+    /** For all answers to one prompt; 0 unless the run generates. */
+    private final double generationSeconds;
+
+    /** Measures, which takes a few seconds and the memory of a few layers. */
+    public PaceProbe(RunSpec run, Workload workload) {
+        this(run, workload, 1);
+    }
+
+    /** @param workers that will compute side by side on this machine, and compete for its caches and memory bandwidth */
+    public PaceProbe(RunSpec run, Workload workload, int workers) {
+        ObjectiveSpec objective = run.objective();
+        this.run = run;
+        this.workload = workload;
+        this.train = objective == null ? run.train() : run.train().withRows(objective.rows());
+        this.shape = Shape.of(train, run.model().spec(), workload.length());
+        int fitting = Runtime.getRuntime().availableProcessors() / run.cluster().threadsPerWorker();
+        int copies = train.device() == TrainSpec.Device.CUDA ? 1 : Math.min(Math.min(workers, MAX_COPIES), fitting);
+        this.times = measure(run, shape, Math.max(1, copies));
+        this.generationSeconds =
+                objective == null || objective.grpo() == null ? 0 : GenerationProbe.measure(run, shape);
+    }
+
+    /** The mean of copies that run at the same time. */
+    private static Times measure(RunSpec run, Shape shape, int copies) {
+        List<DeviceThread> devices = new ArrayList<>();
+        try {
+            while (devices.size() < copies) {
+                devices.add(DeviceThread.start(
+                        Placement.of(run.train().device()),
+                        new DeviceSettings(run.cluster().threadsPerWorker(), 1)));
+            }
+            List<CompletableFuture<Times>> others = devices.stream()
+                    .skip(1)
+                    .map(device -> device.submit("measure steps", () -> measure(run, shape)))
+                    .toList();
+            Times first = devices.get(0).call("measure steps", () -> measure(run, shape));
+            List<Times> all = Stream.concat(Stream.of(first), others.stream().map(CompletableFuture::join))
+                    .toList();
+            return new Times(
+                    mean(all, Times::one),
+                    mean(all, Times::twoLayers),
+                    mean(all, Times::largeVocab),
+                    mean(all, Times::twoLeaves));
+        } finally {
+            devices.forEach(DeviceThread::close);
+        }
+    }
+
+    private static double mean(List<Times> all, ToDoubleFunction<Times> seconds) {
+        return all.stream().mapToDouble(seconds).average().orElseThrow();
+    }
+
+    private static Times measure(RunSpec run, Shape shape) throws IOException, InterruptedException {
+        try (KernelLibrary library = KernelLibrary.open()) {
+            int layers = deepLayers(run.model().spec());
+            double one = seconds(library, run, shape, 1, shape.smallVocab(), 1);
+            double deep = seconds(library, run, shape, layers, shape.smallVocab(), 1);
+            return new Times(
+                    one,
+                    one + (deep - one) / (layers - 1),
+                    seconds(library, run, shape, 1, shape.largeVocab(), 1),
+                    seconds(library, run, shape, 1, shape.smallVocab(), 2));
+        }
+    }
+
+    private static int deepLayers(ModelSpec model) {
+        long cheap = 1
+                + MAX_LAYER_PARAMETERS
+                        / ParameterTable.of(model.base().withSize(1, 1)).elements();
+        return (int) Math.max(2, Math.min(cheap, Math.min(MAX_LAYERS, model.layers())));
+    }
+
+    private static double seconds(KernelLibrary library, RunSpec run, Shape shape, int layers, int vocab, int leaves)
+            throws IOException, InterruptedException {
+        ModelSpec model = run.model().spec().withSize(layers, vocab);
+        TrainSpec train = run.train().withBatch(leaves * shape.sequences(), shape.sequences());
+        RunSetup setup = new RunSetup(new RunId("pace"), model, train, shape.length(), "", "", 1, 0);
+        SplittableRandom random = new SplittableRandom(SEED);
+        int[] tokens = random.ints((long) shape.sequences() * (shape.length() + 1), 0, vocab)
+                .toArray();
+        RepeatingWeights weights = new RepeatingWeights(ParameterTable.of(model), SEED);
+        try (RunDevice device = RunDevice.open(library, setup, weights, BufferSource.PRIVATE, null)) {
+            TrainStep step = new TrainStep(
+                    device, StepSpecs.of(setup, device.memory().buckets().size()));
+            step.load(Base.initial());
+            long[] tookNs = new long[STEPS];
+            for (int i = 0; i < STEPS; i++) {
+                long beganNs = System.nanoTime();
+                step.run(i + 1L, i, leaf -> tokens);
+                tookNs[i] = System.nanoTime() - beganNs;
+            }
+            Arrays.sort(tookNs, 1, STEPS);
+            return tookNs[STEPS / 2] / 1e9;
+        }
+    }
+
+    /**
+     * What the run will take, if no generated answer ends early.
+     *
+     * @param network null for one machine
+     */
+    public PacePlan plan(Layout layout, NetworkPlan network) {
+        int workers = layout.activeWorkers(run);
+        int here = Math.min(workers, layout.perMachine());
+        boolean cuda = train.device() == TrainSpec.Device.CUDA;
+        int busyCores = cuda ? here : here * run.cluster().threadsPerWorker();
+        double slowdown = Math.max(
+                1, busyCores / (cuda ? Math.max(1, CudaDevices.here().names().size()) : layout.cores()));
+        PacePlan pace = PacePlan.of(
+                run.model().spec(),
+                train,
+                workload.length(),
+                workload.computed(),
+                shape,
+                times,
+                workers,
+                layout.replicas(run),
+                1 / slowdown,
+                new PacePlan.Validation(workload.validationBatches(), workload.validationLength()));
+        if (run.objective() != null && run.objective().needsStart()) {
+            pace = pace.comparing(train.steps());
+        }
+        long leaves = (train.leaves() + (long) workers - 1) / workers;
+        pace = pace.waiting(leaves * run.train().leafSequences() * generationSeconds * slowdown, train.steps());
+        if (layout.machines() > 1) {
+            double added = network.added(
+                    layout.traffic(run), pace.stepSeconds(), leaves * train.accumulate(), busyCores, layout.cores());
+            pace = pace.waiting(added, train.steps());
+        }
+        // as in the metrics of a run, a row counts as data.sequence_length tokens
+        double tokens = (double) train.globalBatch() * run.data().sequenceLength();
+        return new PacePlan(
+                pace.stepSeconds(), tokens / pace.stepSeconds(), pace.validationSeconds(), pace.totalSeconds());
+    }
+}

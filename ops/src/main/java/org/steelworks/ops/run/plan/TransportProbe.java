@@ -1,0 +1,103 @@
+package org.steelworks.ops.run.plan;
+
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import javax.crypto.spec.SecretKeySpec;
+import org.steelworks.core.frame.FrameKey;
+import org.steelworks.core.tcp.TcpLink;
+import org.steelworks.core.tcp.TcpSink;
+import org.steelworks.core.tcp.TcpTransport;
+
+/** Sends encrypted items to this process over loopback TCP, to see what the data plane costs on this machine. */
+public final class TransportProbe {
+    private static final int ITEM_BYTES = 4 << 20;
+    /** Together they are larger than a CPU's caches, like a model's gradient. */
+    private static final int ITEMS = 16;
+
+    private static final int ITEMS_IN_FLIGHT = 2;
+    /** The first rounds wait for the JIT compiler, so the fastest one counts. */
+    private static final int ROUNDS = 10;
+
+    private static final long ROUND_NS = TimeUnit.MILLISECONDS.toNanos(250);
+    private static final List<SecretKeySpec> SECRETS = List.of(new SecretKeySpec(new byte[32], "HmacSHA256"));
+
+    private final ByteBuffer sent = ByteBuffer.allocateDirect(ITEMS * ITEM_BYTES);
+    private final ByteBuffer received = ByteBuffer.allocateDirect(ITEMS * ITEM_BYTES);
+    private long items;
+
+    private TransportProbe() {}
+
+    /** CPU seconds for sending one byte and receiving one. Takes about three seconds. */
+    public static double cpuSecondsPerByte() throws IOException {
+        return new TransportProbe().measure();
+    }
+
+    private double measure() throws IOException {
+        String address = "127.0.0.1:" + freePort();
+        TcpTransport.Settings settings = new TcpTransport.Settings(address, 1, 1, 1, () -> SECRETS, System::nanoTime);
+        try (TcpTransport transport = new TcpTransport(settings, new Sink());
+                TcpLink link = transport.link(address, 1, 1)) {
+            while (!link.isOpen()) {
+                work(transport, link);
+            }
+            double best = Double.POSITIVE_INFINITY;
+            for (int round = 0; round < ROUNDS; round++) {
+                best = Math.min(best, round(transport, link));
+            }
+            return best;
+        }
+    }
+
+    /** One thread sends and receives, so a round's duration is its CPU time. */
+    private double round(TcpTransport transport, TcpLink link) throws IOException {
+        long beganNs = System.nanoTime();
+        long before = items;
+        do {
+            if (link.isOpen() && link.queued() < ITEMS_IN_FLIGHT && System.nanoTime() - beganNs < ROUND_NS) {
+                FrameKey key = FrameKey.reduced(1, 1, ++items, 0, 0);
+                link.send(key, part(sent, key), delivered -> {});
+            } else {
+                work(transport, link);
+            }
+        } while (link.queued() > 0 || System.nanoTime() - beganNs < ROUND_NS);
+        return (System.nanoTime() - beganNs) / 1e9 / ((double) (items - before) * ITEM_BYTES);
+    }
+
+    private static void work(TcpTransport transport, TcpLink link) throws IOException {
+        link.doWork(System.nanoTime());
+        if (!link.outage().isEmpty()) {
+            throw new IOException("the data plane cannot be measured over loopback TCP: " + link.outage());
+        }
+        if (transport.doWork() == 0) {
+            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(1));
+        }
+    }
+
+    private static ByteBuffer part(ByteBuffer memory, FrameKey key) {
+        return memory.slice((int) (key.step() % ITEMS) * ITEM_BYTES, ITEM_BYTES);
+    }
+
+    private static int freePort() throws IOException {
+        try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            return socket.getLocalPort();
+        }
+    }
+
+    private final class Sink implements TcpSink {
+        @Override
+        public ByteBuffer destination(FrameKey key, int totalLength) {
+            return part(received, key);
+        }
+
+        @Override
+        public void onComplete(FrameKey key, ByteBuffer memory) {}
+
+        @Override
+        public void onAbandoned(FrameKey key, ByteBuffer memory) {}
+    }
+}

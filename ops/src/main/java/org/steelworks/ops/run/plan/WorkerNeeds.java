@@ -1,0 +1,56 @@
+package org.steelworks.ops.run.plan;
+
+import org.steelworks.core.model.ParameterTable;
+import org.steelworks.core.spec.RunSpec;
+import org.steelworks.core.spec.TrainSpec;
+import org.steelworks.gpu.kernel.DeviceFacts;
+import org.steelworks.gpu.model.SteelDecoder;
+import org.steelworks.gpu.plan.DevicePlan;
+import org.steelworks.gpu.plan.MemoryPlan;
+import org.steelworks.gpu.plan.TrainingFit;
+import org.steelworks.gpu.tensor.Placement;
+
+/**
+ * The work and the memory of a run's busiest worker.
+ *
+ * @param leaves that it computes in a step
+ * @param device null for a run on CPUs
+ */
+public record WorkerNeeds(int leaves, MemoryPlan host, DevicePlan device) {
+    /**
+     * @param length positions of the longest sequence
+     * @param deviceBytes memory of a GPU; 0 if it is unknown
+     */
+    public static WorkerNeeds of(RunSpec run, int workers, int length, long deviceBytes) {
+        ParameterTable table = ParameterTable.of(run.model().spec());
+        TrainSpec train = run.train();
+        int rows = SteelDecoder.headChunkRows(table.spec().vocabSize(), train.device());
+        int leaves = (train.leaves() - 1) / workers + 1;
+        MemoryPlan host = MemoryPlan.of(
+                table,
+                train,
+                workers,
+                Math.min(run.cluster().replicas(), workers),
+                length,
+                run.objective(),
+                rows,
+                !DeviceFacts.multipliesBfloat16(Placement.of(train.device())));
+        if (train.device() == TrainSpec.Device.CPU) {
+            return new WorkerNeeds(leaves, host, null);
+        }
+        DevicePlan device = DevicePlan.of(table, train, leaves, length, run.objective(), rows, deviceBytes);
+        return new WorkerNeeds(leaves, device.sumsOnHost() ? host.withSumsOnHost(table, train, workers) : host, device);
+    }
+
+    /** What any worker of the run needs of a GPU, with sequences of up to {@code length} positions. */
+    public static TrainingFit onGpu(RunSpec run, int length) {
+        ParameterTable table = ParameterTable.of(run.model().spec());
+        int rows = SteelDecoder.headChunkRows(table.spec().vocabSize(), TrainSpec.Device.CUDA);
+        return new TrainingFit(table, run.train(), length, run.objective(), rows);
+    }
+
+    /** Whether the host adds leaves that a larger GPU would add itself. */
+    public boolean offloadsSums() {
+        return device != null && device.sumsOnHost() && leaves > 1;
+    }
+}

@@ -1,0 +1,61 @@
+package org.steelworks.ops.run.replay;
+
+import java.util.List;
+import java.util.Set;
+
+/** Which recipe keys a fork may change. The others define the model, the order of the samples or the bits of a step. */
+public final class ForkKeyRule {
+
+    /** For messages. */
+    public static final String ALLOWED =
+            "the learning rate and its schedule, the number of steps, the optimizer, the weights"
+                    + " of data.train, the loss, validation, checkpoints and workers";
+
+    private static final List<String> SECTIONS = List.of("train.optimizer", "train.schedule", "train.loss");
+
+    private static final Set<String> KEYS = Set.of(
+            "train.steps",
+            "train.epochs",
+            "train.skip_samples",
+            "train.non_finite",
+            "train.validate_every",
+            "train.validate_batches",
+            "dpo.beta",
+            "dpo.label_smoothing",
+            "dpo.length_normalized",
+            "dpo.sft_weight",
+            "grpo.temperature",
+            "grpo.top_p",
+            "grpo.clip",
+            "grpo.kl",
+            "grpo.entropy",
+            "grpo.scale_rewards",
+            "grpo.mean");
+
+    private static final List<String> OPERATIONAL =
+            List.of("checkpoint", "cluster.workers", "cluster.replicas", "cluster.other_machines");
+
+    private ForkKeyRule() {}
+
+    /** Whether a key may change and is recorded, because a replay of earlier steps needs its old value. */
+    public static boolean isRecorded(String key) {
+        return KEYS.contains(key) || isIn(SECTIONS, key);
+    }
+
+    /** Whether a key may change. */
+    public static boolean mayChange(String key) {
+        return isRecorded(key) || isIn(OPERATIONAL, key);
+    }
+
+    /** Why a key cannot change, and what to do. */
+    public static String refusal(String key) {
+        return key + " cannot change in a fork, which may change " + ALLOWED + ". "
+                + (key.equals("cluster.threads_per_worker")
+                        ? "Give --threads N with --new-chapter instead"
+                        : "To change anything else, start a new run with model.init: RUN@STEP");
+    }
+
+    private static boolean isIn(List<String> sections, String key) {
+        return sections.stream().anyMatch(section -> key.equals(section) || key.startsWith(section + "."));
+    }
+}

@@ -1,0 +1,330 @@
+package org.steelworks.ops.run.replay;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import org.steelworks.checkpoint.catalog.CheckpointCatalog;
+import org.steelworks.checkpoint.format.CheckpointFacts;
+import org.steelworks.checkpoint.ledger.StepLedgerReader;
+import org.steelworks.checkpoint.policy.RecoveryRule;
+import org.steelworks.checkpoint.store.DirectoryStore;
+import org.steelworks.core.digest.DigestStream;
+import org.steelworks.core.generation.Base;
+import org.steelworks.core.generation.Chapter;
+import org.steelworks.core.generation.Fingerprint;
+import org.steelworks.core.ledger.ReplayRule;
+import org.steelworks.core.protocol.RunSetup;
+import org.steelworks.core.reason.Reason;
+import org.steelworks.core.reason.ReasonCode;
+import org.steelworks.gpu.kernel.DeviceSettings;
+import org.steelworks.gpu.kernel.DeviceThread;
+import org.steelworks.gpu.kernel.KernelLibrary;
+import org.steelworks.gpu.tensor.Placement;
+import org.steelworks.gpu.train.RunDevice;
+import org.steelworks.ops.run.data.RunData;
+import org.steelworks.ops.run.files.RunFolder;
+
+/**
+ * Computes the steps of a run's folder again, on one device and without a cluster, and compares them with the run's
+ * ledger. Changes nothing in the folder; the run may go on meanwhile.
+ */
+public final class LedgerReplay {
+
+    /**
+     * What was found of steps of one chapter.
+     *
+     * @param from first step compared
+     * @param to last step compared
+     * @param base step whose state the replay began with
+     * @param difference sentence with the first step in the range that differs, or null where all are equal
+     */
+    public record Verdict(long from, long to, long base, Reason difference) {}
+
+    /**
+     * What a device says before it computes steps of a run again.
+     *
+     * @param identity of the run's recipe and of what its ledger has of these steps, as {@link #identity} gives it
+     * @param fingerprint what the bits depend on here
+     */
+    public record Sight(String identity, Fingerprint fingerprint) {}
+
+    /**
+     * Where the replay of a part begins.
+     *
+     * @param fingerprint of the part's chapter, or null where nothing says it
+     */
+    private record Start(ReplayPlan.Part part, Base base, Fingerprint fingerprint) {}
+
+    private final RecordedRun run;
+    private final Replay.Listener listener;
+
+    private LedgerReplay(RecordedRun run, Replay.Listener listener) {
+        this.run = run;
+        this.listener = listener;
+    }
+
+    /**
+     * Verifies steps. Chapters whose workers computed other bits than this machine are passed over with a note where the range
+     * has others; so are steps that no kept checkpoint of their chapter leads to.
+     *
+     * @param dir folder of the run
+     * @param from first step to compare
+     * @param to last step to compare, or null for the newest in the ledger
+     * @throws NoSuchFileException where folder, recipe or ledger is missing
+     * @throws IllegalArgumentException where the ledger has no such range
+     * @return what was found, in order; empty where nothing could be computed again, which a note explains
+     */
+    public static List<Verdict> verify(Path dir, long from, Long to, Replay.Listener listener) throws IOException {
+        return verify(dir, null, from, to, listener);
+    }
+
+    /**
+     * The same with the checkpoints of another folder.
+     *
+     * @param checkpoints null for those that the run itself keeps
+     */
+    public static List<Verdict> verify(Path dir, Path checkpoints, long from, Long to, Replay.Listener listener)
+            throws IOException {
+        try (RecordedRun run = RecordedRun.open(dir, checkpoints, false)) {
+            return new LedgerReplay(run, listener)
+                    .verify(from, last(dir, from, to, run.ledger().lastStep()));
+        }
+    }
+
+    /** The last step of a range whose end may be open; arguments and failures as of {@link #verify}. */
+    public static long last(Path dir, long from, Long to) throws IOException {
+        return last(dir, from, to, StepLedgerReader.lastStep(new DirectoryStore(RecordedRun.folder(dir)), ""));
+    }
+
+    /** The folder in which a run keeps its checkpoints, which may not be there yet. */
+    public static Path checkpoints(Path dir) throws IOException {
+        try (RecordedRun run = RecordedRun.open(dir)) {
+            return run.checkpoints();
+        }
+    }
+
+    /**
+     * A range cut into parts that can be verified apart from each other.
+     *
+     * @param checkpoints folder of those that are kept, or null for the run's own
+     */
+    public static List<ReplayPlan.Part> parts(Path dir, Path checkpoints, long from, long to) throws IOException {
+        try (RecordedRun run = RecordedRun.open(dir, checkpoints, false)) {
+            return parts(run, from, to);
+        }
+    }
+
+    private static List<ReplayPlan.Part> parts(RecordedRun run, long from, long to) throws IOException {
+        return ReplayPlan.cut(ReplayPlan.chapters(run.ledger().replayChapters(), from, to), run.kept());
+    }
+
+    /** A digest of the run's recipe and of what the ledger says of these steps: whoever sees the same files has the same. */
+    public static String identity(Path dir, long from, long to) throws IOException {
+        Path folder = RecordedRun.folder(dir);
+        DigestStream all = new DigestStream();
+        all.put(ByteBuffer.wrap(Files.readAllBytes(folder.resolve(RunFolder.RECIPE))));
+        try (StepLedgerReader ledger = StepLedgerReader.open(new DirectoryStore(folder), "")) {
+            long last = last(dir, from, to, ledger.lastStep());
+            for (long step = from; step <= last; step++) {
+                all.put(ByteBuffer.wrap(ledger.read(step).toString().getBytes(StandardCharsets.UTF_8)));
+            }
+        }
+        return all.digest().hex();
+    }
+
+    /**
+     * What a device here would compute these steps with. Opens data and kernels, so that it fails where {@link #verify} would.
+     */
+    public static Sight look(Path dir, Path checkpoints, long from, long to) throws IOException {
+        String identity = identity(dir, from, to);
+        if (checkpoints != null && !Files.isDirectory(checkpoints)) {
+            throw new NoSuchFileException(
+                    checkpoints + ": there is no such folder; it is beside the run's own checkpoints, so this machine"
+                            + " needs access to the whole run folder");
+        }
+        try (RecordedRun run = RecordedRun.open(dir, checkpoints, false);
+                RunData data = run.openData(note -> {})) {
+            List<ReplayPlan.Part> parts = parts(run, from, to);
+            Fingerprint last = parts.get(parts.size() - 1).chapter().fingerprint();
+            RunSetup setup = run.setupOf(to).matching(last);
+            try (DeviceThread device = DeviceThread.start(
+                    Placement.of(run.spec().train().device()), new DeviceSettings(run.threads(last), 1))) {
+                return new Sight(identity, device.call("look", () -> {
+                    try (KernelLibrary host = KernelLibrary.open()) {
+                        return RunDevice.fingerprint(host, setup);
+                    }
+                }));
+            }
+        }
+    }
+
+    private static long last(Path dir, long from, Long to, long recorded) throws NoSuchFileException {
+        if (recorded == 0) {
+            throw new NoSuchFileException(dir + ": its ledger has no step yet; wait until the run has completed one");
+        }
+        long last = to == null ? recorded : to;
+        if (from < 1 || from > last || last > recorded) {
+            throw new IllegalArgumentException("steps " + from + " to " + last + " of " + dir
+                    + ": the ledger has the steps 1 to " + recorded + "; choose --from and --to among them, in order");
+        }
+        return last;
+    }
+
+    private List<Verdict> verify(long from, long to) throws IOException {
+        List<ReplayPlan.Part> parts = ReplayPlan.chapters(run.ledger().replayChapters(), from, to);
+
+        try (RunData data = run.openData(listener::note);
+                DeviceThread device =
+                        DeviceThread.start(Placement.of(run.spec().train().device()), new DeviceSettings(1, 1))) {
+            List<Start> starts = new ArrayList<>();
+            for (ReplayPlan.Part part : parts) {
+                Start start = start(part, data.recipeDigest());
+                if (start != null) {
+                    starts.add(start);
+                }
+            }
+            return device.call("replay", () -> {
+                try {
+                    return replay(data, starts);
+                } catch (IOException e) {
+                    throw new UncheckedIOException(e);
+                }
+            });
+        }
+    }
+
+    /** Parts with another fingerprint than this machine's are skipped, unless all have one. */
+    private List<Verdict> replay(RunData data, List<Start> starts) throws IOException, InterruptedException {
+        try (KernelLibrary library = KernelLibrary.open()) {
+            List<Optional<String>> foreign = new ArrayList<>();
+            for (Start start : starts) {
+                RunSetup setup = run.setupOf(start.part().from()).matching(start.fingerprint());
+                DeviceThread.useThreads(run.threads(start.fingerprint()));
+                foreign.add(foreign(start, RunDevice.fingerprint(library, setup)));
+            }
+            List<Verdict> verdicts = new ArrayList<>();
+            for (int i = 0; i < starts.size(); i++) {
+                ReplayPlan.Part part = starts.get(i).part();
+                if (foreign.get(i).isPresent() && foreign.contains(Optional.<String>empty())) {
+                    listener.note("steps " + part.from() + " to " + part.to() + " are of chapter "
+                            + part.chapter().number() + " and were skipped: "
+                            + foreign.get(i).get());
+                } else {
+                    verdicts.add(replay(library, data, starts.get(i), foreign.get(i)));
+                }
+            }
+            return verdicts;
+        }
+    }
+
+    private Verdict replay(KernelLibrary library, RunData data, Start start, Optional<String> foreign)
+            throws IOException, InterruptedException {
+        ReplayPlan.Part part = start.part();
+        foreign.ifPresent(listener::note);
+        DeviceThread.useThreads(run.threads(start.fingerprint()));
+        try (Replay replay = new Replay(library, run, data, start.base(), start.fingerprint())) {
+            ReplayRule.Differs differs = firstDifference(replay, part.from(), part.to());
+            String note = foreign.map(why -> ". Note: " + why).orElse("");
+            Reason difference =
+                    differs == null ? null : ReasonCode.STEP_DIFFERS.of(differs.step(), differs.what() + note);
+            return new Verdict(part.from(), part.to(), start.base().step(), difference);
+        }
+    }
+
+    /**
+     * The newest usable checkpoint of the chapter before the part, or the run's beginning. Where a later chapter has let the
+     * checkpoint go that it began with, the part begins behind the oldest one that is kept; null where there is none.
+     */
+    private Start start(ReplayPlan.Part part, String recipeDigest) throws IOException {
+        Path checkpoints = run.checkpoints();
+        CheckpointCatalog catalog = new CheckpointCatalog(new DirectoryStore(checkpoints));
+        Chapter chapter = part.chapter();
+        if (!Files.isDirectory(checkpoints)) {
+            if (chapter.step() > 0) {
+                return later(part, List.of());
+            }
+            listener.note(
+                    checkpoints + " holds no checkpoint: the replay begins with step 1, from the initial weights");
+            return new Start(part, Base.initial(), chapter.fingerprint());
+        }
+        RecoveryRule.Wanted wanted =
+                new RecoveryRule.Wanted(recipeDigest, chapter.fingerprint(), chapter.step(), false);
+        CheckpointCatalog.Recovery found = catalog.recover(wanted, part.from() - 1);
+        if (found.lost()) {
+            return later(part, catalog.list());
+        }
+        if (found.checkpoint() == null) {
+            listener.note(
+                    part.from() == 1
+                            ? "the replay begins with step 1, from the initial weights"
+                            : "no usable checkpoint of step " + (part.from() - 1)
+                                    + " or before is kept: the replay begins with"
+                                    + " step 1, from the initial weights (" + found.reason() + ")");
+            return new Start(part, Base.initial(), ReplayPlan.fingerprint(part, run.kept()));
+        }
+        CheckpointFacts facts = found.checkpoint().manifest().facts();
+        listener.note("the replay begins with the checkpoint of step " + facts.step() + ": " + found.reason());
+        Fingerprint own = chapter.fingerprint() == null ? facts.fingerprint() : chapter.fingerprint();
+        return new Start(part, Base.checkpoint(facts.step(), facts.appliedSteps(), facts.folder()), own);
+    }
+
+    private Start later(ReplayPlan.Part part, List<CheckpointCatalog.Listing> kept) {
+        for (CheckpointCatalog.Listing listing : kept) {
+            boolean inside = listing.complete() && listing.step() >= part.from() && listing.step() < part.to();
+            if (inside && CheckpointCatalog.fault(listing.checkpoint()) == null) {
+                CheckpointFacts facts = listing.checkpoint().manifest().facts();
+                if (facts.fingerprint().equals(part.chapter().fingerprint())) {
+                    listener.note(passedOver(part.chapter(), part.from(), facts.step()));
+                    return new Start(
+                            new ReplayPlan.Part(part.chapter(), facts.step() + 1, part.to(), part.end()),
+                            Base.checkpoint(facts.step(), facts.appliedSteps(), facts.folder()),
+                            facts.fingerprint());
+                }
+            }
+        }
+        listener.note(passedOver(part.chapter(), part.from(), part.to()));
+        return null;
+    }
+
+    private static String passedOver(Chapter chapter, long from, long to) {
+        return "steps " + from + " to " + to + " are skipped: the checkpoint of step " + chapter.step()
+                + " that chapter " + chapter.number() + " began with is no longer kept";
+    }
+
+    private static Optional<String> foreign(Start start, Fingerprint here) {
+        if (start.fingerprint() == null) {
+            return Optional.empty();
+        }
+        return start.fingerprint()
+                .difference(here)
+                .map(item -> "on this machine " + item
+                        + ", so the bits may differ although the run is correct: verify on a machine with the"
+                        + " run's fingerprint");
+    }
+
+    /** The first difference in the range, or null. Steps before the range are computed, and noted where they differ. */
+    private ReplayRule.Differs firstDifference(Replay replay, long from, long to)
+            throws IOException, InterruptedException {
+        long base = replay.step();
+        boolean noted = false;
+        while (replay.step() < to) {
+            ReplayRule.Decision compared = replay.next();
+            if (compared instanceof ReplayRule.Differs differs && replay.step() >= from) {
+                return differs;
+            }
+            if (compared instanceof ReplayRule.Differs && !noted) {
+                noted = true;
+                listener.note("before the range: " + compared.reason());
+            }
+            listener.computed(replay.step() - base, to - base);
+        }
+        return null;
+    }
+}

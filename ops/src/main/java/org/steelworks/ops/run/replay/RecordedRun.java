@@ -1,0 +1,219 @@
+package org.steelworks.ops.run.replay;
+
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Consumer;
+import org.steelworks.checkpoint.catalog.CheckpointCatalog;
+import org.steelworks.checkpoint.ledger.StepLedgerReader;
+import org.steelworks.checkpoint.store.DirectoryStore;
+import org.steelworks.core.generation.Arithmetic;
+import org.steelworks.core.generation.Fingerprint;
+import org.steelworks.core.id.RunId;
+import org.steelworks.core.ledger.Fork;
+import org.steelworks.core.protocol.RunSetup;
+import org.steelworks.core.recipe.Overrides;
+import org.steelworks.core.recipe.Recipe;
+import org.steelworks.core.run.RunAssignment;
+import org.steelworks.core.run.machine.RunPlanSettings;
+import org.steelworks.core.spec.RunSpec;
+import org.steelworks.gpu.kernel.DeviceFacts;
+import org.steelworks.ops.remote.hub.RecordedModels;
+import org.steelworks.ops.run.data.RunData;
+import org.steelworks.ops.run.files.RunFolder;
+import org.steelworks.ops.run.files.RunRecipes;
+import org.steelworks.ops.run.finetune.TuningRun;
+
+/**
+ * A training run as its folder records it at one moment. The run may continue meanwhile. Only reads; blocks on the disk. Owned by one
+ * thread at a time.
+ */
+public final class RecordedRun implements Closeable {
+
+    private final Path dir;
+    private final StepLedgerReader ledger;
+    private final boolean confined;
+    private final Recipe recipe;
+    private final RunSpec spec;
+    private final Path checkpoints;
+    private final Arithmetic firstArithmetic;
+    /** The recipes from before forks, by the options that give them. */
+    private final Map<List<String>, Recipe> earlier = new HashMap<>();
+
+    private RecordedRun(Path dir, Path checkpoints, StepLedgerReader ledger, boolean confined) throws IOException {
+        this.dir = dir;
+        this.ledger = ledger;
+        this.confined = confined;
+        this.recipe = read(List.of());
+        this.spec = prepared(recipe);
+        this.checkpoints = checkpoints == null ? RunFolder.checkpoints(dir, spec.checkpoint()) : checkpoints;
+        this.firstArithmetic = TuningRun.firstArithmetic(spec, dir);
+    }
+
+    /** @throws NoSuchFileException where the folder, the recipe or the ledger is missing */
+    public static RecordedRun open(Path dir) throws IOException {
+        return open(dir, null, false);
+    }
+
+    /**
+     * @param checkpoints null for those that the run itself keeps
+     * @param confined whether a reward program runs without the node's tokens
+     */
+    public static RecordedRun open(Path dir, Path checkpoints, boolean confined) throws IOException {
+        Path folder = folder(dir);
+        StepLedgerReader ledger = StepLedgerReader.open(new DirectoryStore(folder), "");
+        try {
+            return new RecordedRun(folder, checkpoints, ledger, confined);
+        } catch (IOException | RuntimeException e) {
+            ledger.close();
+            throw e;
+        }
+    }
+
+    static Path folder(Path dir) throws NoSuchFileException {
+        Path folder = dir.toAbsolutePath().normalize();
+        if (!Files.isDirectory(folder)) {
+            throw new NoSuchFileException(dir + ": there is no such folder; specify the folder of a run");
+        }
+        return folder;
+    }
+
+    /** The recorded recipe with some keys set. The environment does not count. */
+    public Recipe read(List<String> options) throws IOException {
+        Path file = dir.resolve(RunFolder.RECIPE);
+        if (!Files.isRegularFile(file)) {
+            throw new NoSuchFileException(
+                    file + ": there is no such file; a run writes it when it starts, so check that"
+                            + " this is a run's folder");
+        }
+        return RunRecipes.reader().withHub(new RecordedModels(confined)).read(file, new Overrides(options, Map.of()));
+    }
+
+    /** A recipe's run with this run's rows and starting weights. */
+    public RunSpec prepared(Recipe of) throws IOException {
+        return TuningRun.read(confined ? of.spec().asConfined() : of.spec(), dir);
+    }
+
+    /** Downloads the starting weights if they are a hub model that the cache has lost. */
+    public void fetchStart(Consumer<String> notes) throws IOException {
+        new RecordedModels(confined)
+                .fetch(Optional.ofNullable(spec.model().init()).map(Path::of).flatMap(RecordedModels::missing), notes);
+    }
+
+    /** Opens the samples and reads the starting weights, as a replay needs. */
+    RunData openData(Consumer<String> notes) throws IOException {
+        fetchStart(notes);
+        return RunData.open(spec, dir);
+    }
+
+    /** Absolute. */
+    public Path dir() {
+        return dir;
+    }
+
+    public Path checkpoints() {
+        return checkpoints;
+    }
+
+    public StepLedgerReader ledger() {
+        return ledger;
+    }
+
+    /** The recipe of its newest steps. */
+    public Recipe recipe() {
+        return recipe;
+    }
+
+    /** The run of {@link #recipe}, with its rows. */
+    public RunSpec spec() {
+        return spec;
+    }
+
+    /** The options that undo the changes of all forks after a step. */
+    List<String> undoing(long step) {
+        List<String> options = new ArrayList<>();
+        for (Fork fork : ledger.forks()) {
+            if (fork.step() >= step) {
+                // the ledger may come from anyone, so it must not name files or programs; the oldest fork comes last
+                // and wins
+                fork.changes().stream()
+                        .filter(change -> ForkKeyRule.isRecorded(change.key()))
+                        .forEach(change -> options.add(0, change.key() + "=" + change.from()));
+            }
+        }
+        return options;
+    }
+
+    /** The recipe that a step was trained with. */
+    public Recipe recipeOf(long step) throws IOException {
+        List<String> options = undoing(step);
+        if (!options.isEmpty() && !earlier.containsKey(options)) {
+            earlier.put(options, read(options));
+        }
+        return earlier.getOrDefault(options, recipe);
+    }
+
+    /** What a device needs to compute a step. */
+    RunSetup setupOf(long step) throws IOException {
+        return RunAssignment.of(
+                        new RunId("replay"),
+                        prepared(recipeOf(step)),
+                        checkpoints.toString(),
+                        RunPlanSettings.WEIGHTS_DIGEST_EVERY,
+                        saved -> false,
+                        0,
+                        1,
+                        0)
+                .begunWith(firstArithmetic)
+                .setup();
+    }
+
+    /** The threads that computed a chapter. */
+    int threads(Fingerprint fingerprint) {
+        String said = fingerprint == null ? null : fingerprint.items().get(DeviceFacts.THREADS);
+        return said == null ? spec.cluster().threadsPerWorker() : Integer.parseInt(said);
+    }
+
+    /** The published checkpoints, oldest first. */
+    List<CheckpointCatalog.Listing> listings() throws IOException {
+        return Files.isDirectory(checkpoints)
+                ? new CheckpointCatalog(new DirectoryStore(checkpoints)).list()
+                : List.of();
+    }
+
+    /** The complete ones among them. */
+    List<ReplayPlan.Kept> kept() throws IOException {
+        return listings().stream()
+                .filter(CheckpointCatalog.Listing::complete)
+                .map(listing -> listing.checkpoint().manifest().facts())
+                .map(facts -> new ReplayPlan.Kept(facts.step(), facts.fingerprint()))
+                .toList();
+    }
+
+    /**
+     * Refuses a step that the ledger does not have.
+     *
+     * @param first 0 where the state before the first step counts, else 1
+     */
+    public void requireStep(long step, long first) {
+        if (step < first || step > ledger.lastStep()) {
+            throw new IllegalArgumentException(dir + " has no step " + step + ": its ledger "
+                    + (ledger.lastStep() < first
+                            ? "is empty; wait until the run has completed a step"
+                            : "ends at step " + ledger.lastStep() + "; choose a step from " + first + " to "
+                                    + ledger.lastStep()));
+        }
+    }
+
+    @Override
+    public void close() throws IOException {
+        ledger.close();
+    }
+}

@@ -1,0 +1,180 @@
+package org.steelworks.ops.run.replay;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.function.Function;
+import org.steelworks.checkpoint.bucket.BucketGroup;
+import org.steelworks.checkpoint.bucket.BucketGroupWriter;
+import org.steelworks.checkpoint.catalog.CheckpointPublisher;
+import org.steelworks.checkpoint.store.DirectoryStore;
+import org.steelworks.core.bucket.Bucket;
+import org.steelworks.core.generation.Base;
+import org.steelworks.core.generation.Decision;
+import org.steelworks.core.generation.Fingerprint;
+import org.steelworks.core.ledger.ReplayRule;
+import org.steelworks.core.protocol.RunSetup;
+import org.steelworks.core.tensor.BufferSource;
+import org.steelworks.gpu.kernel.KernelLibrary;
+import org.steelworks.gpu.state.RunMemory;
+import org.steelworks.gpu.state.StateSource;
+import org.steelworks.gpu.train.RunDevice;
+import org.steelworks.gpu.train.StepSpecs;
+import org.steelworks.gpu.train.TrainStep;
+import org.steelworks.ops.run.data.RunData;
+import org.steelworks.ops.run.files.StepRecords;
+import org.steelworks.ops.run.finetune.AnswerJudge;
+
+/**
+ * The state of a run on one device, moved forward step by step. After a fork, it continues with the fork's settings. Device thread
+ * only.
+ */
+public final class Replay implements AutoCloseable {
+
+    /** Told on the device thread, or before it starts on the caller's. */
+    public interface Listener {
+        /** Something that a reader of the result must know. */
+        void note(String sentence);
+
+        /** {@code done} of the {@code total} steps to compute are computed. */
+        void computed(long done, long total);
+    }
+
+    private final KernelLibrary library;
+    private final RecordedRun run;
+    private final RunData data;
+    private final Fingerprint fingerprint;
+    private List<String> undone;
+    private RunSetup setup;
+    private RunDevice device;
+    private long step;
+    private long appliedSteps;
+
+    /** @param fingerprint of the chapter, which selects the arithmetic; null where it is not known */
+    Replay(KernelLibrary library, RecordedRun run, RunData data, Base base, Fingerprint fingerprint)
+            throws IOException {
+        this.library = library;
+        this.run = run;
+        this.data = data;
+        this.fingerprint = fingerprint;
+        this.step = base.step();
+        this.appliedSteps = base.appliedSteps();
+        open(base, RunStateSource::new);
+    }
+
+    private void open(Base base, Function<RunSetup, StateSource> source) throws IOException {
+        RunSetup next = run.setupOf(step + 1).matching(fingerprint);
+        RunDevice opened =
+                RunDevice.open(library, next, source.apply(next), BufferSource.PRIVATE, AnswerJudge.of(next));
+        try {
+            for (int bucket = 0; bucket < opened.memory().buckets().size(); bucket++) {
+                opened.load(base, bucket, true);
+            }
+        } catch (IOException | RuntimeException e) {
+            opened.close();
+            throw e;
+        }
+        if (device != null) {
+            device.close();
+        }
+        device = opened;
+        setup = next;
+        undone = run.undoing(step + 1);
+    }
+
+    /** The device with the settings of the next step. */
+    public RunDevice device() throws IOException {
+        if (!undone.equals(run.undoing(step + 1))) {
+            RunMemory memory = device.memory();
+            open(
+                    Base.checkpoint(step, appliedSteps, "replay"),
+                    next -> new HandedOver(memory, new RunStateSource(next)));
+        }
+        return device;
+    }
+
+    /** The state of the device before a fork. The initial weights still come from the files. */
+    private record HandedOver(RunMemory memory, StateSource files) implements StateSource {
+
+        @Override
+        public void read(Base base, Bucket bucket, ByteBuffer weights, ByteBuffer moment, ByteBuffer square)
+                throws IOException {
+            if (base.source() == Base.Source.INITIAL) {
+                files.read(base, bucket, weights, moment, square);
+                return;
+            }
+            weights.duplicate().put(memory.weight(bucket.ordinal()).duplicate());
+            moment.duplicate().put(memory.moment(bucket.ordinal()).duplicate());
+            square.duplicate().put(memory.square(bucket.ordinal()).duplicate());
+        }
+
+        @Override
+        public String beginning() throws IOException {
+            return files.beginning();
+        }
+
+        @Override
+        public StateSource frozen() throws IOException {
+            return files.frozen();
+        }
+    }
+
+    /** The last step that the state has. */
+    public long step() {
+        return step;
+    }
+
+    public RunData data() {
+        return data;
+    }
+
+    /** What the bits depend on here. */
+    public Fingerprint fingerprint() {
+        return device.fingerprint();
+    }
+
+    /** Computes the next step and compares it with the ledger. */
+    public ReplayRule.Decision next() throws IOException, InterruptedException {
+        RunDevice work = device();
+        long number = step + 1;
+        Decision decision = new TrainStep(
+                        work, StepSpecs.of(setup, work.memory().buckets().size()))
+                .run(number, appliedSteps, leaf -> tokens(number, leaf));
+        step = number;
+        appliedSteps = decision.appliedSteps();
+        return ReplayRule.decide(run.ledger().read(number), StepRecords.of(decision, data.feed(), setup.objective()));
+    }
+
+    private int[] tokens(long number, int leaf) {
+        try {
+            return data.read(data.feed().leaf(number, leaf));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    /** Publishes the state as a checkpoint in a folder of checkpoints. */
+    public void save(Path checkpoints) throws IOException {
+        DirectoryStore store = new DirectoryStore(Files.createDirectories(checkpoints));
+        RunMemory memory = device.memory();
+        BucketGroup group = new BucketGroupWriter(store)
+                .write(
+                        step,
+                        "replay",
+                        memory.buckets().buckets(),
+                        (bucket, use) -> use.with(
+                                memory.weight(bucket.ordinal()),
+                                memory.moment(bucket.ordinal()),
+                                memory.square(bucket.ordinal())));
+        new CheckpointPublisher(store, 1, earlier -> true)
+                .publish(data.facts(step, appliedSteps, setup.model(), fingerprint()), List.of(group));
+    }
+
+    @Override
+    public void close() {
+        device.close();
+    }
+}

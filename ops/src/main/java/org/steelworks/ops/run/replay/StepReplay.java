@@ -1,0 +1,225 @@
+package org.steelworks.ops.run.replay;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.NavigableSet;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+import org.steelworks.checkpoint.catalog.CheckpointCatalog;
+import org.steelworks.checkpoint.catalog.CheckpointFolder;
+import org.steelworks.checkpoint.format.CheckpointFacts;
+import org.steelworks.checkpoint.policy.RecoveryRule;
+import org.steelworks.checkpoint.store.DirectoryStore;
+import org.steelworks.core.generation.Base;
+import org.steelworks.core.generation.Chapter;
+import org.steelworks.core.generation.Fingerprint;
+import org.steelworks.core.ledger.ReplayRule;
+import org.steelworks.core.protocol.RunSetup;
+import org.steelworks.core.reason.ReasonCode;
+import org.steelworks.core.spec.RunSpec;
+import org.steelworks.gpu.kernel.DeviceSettings;
+import org.steelworks.gpu.kernel.DeviceThread;
+import org.steelworks.gpu.kernel.KernelLibrary;
+import org.steelworks.gpu.tensor.Placement;
+import org.steelworks.gpu.train.RunDevice;
+import org.steelworks.ops.run.data.RunData;
+import org.steelworks.ops.run.files.FolderRecipe;
+import org.steelworks.ops.run.files.RunFolder;
+
+/** Rebuilds the state of a run after any step, from the checkpoint before it. Every replayed step must repeat the ledger. */
+public final class StepReplay {
+
+    /** What is done with the state, on the device thread. */
+    @FunctionalInterface
+    public interface Use<T> {
+        T with(Replay replay) throws IOException, InterruptedException;
+    }
+
+    private final RecordedRun run;
+    private final long step;
+    private final String digest;
+    private final ReplayPlan.Part part;
+    private final CheckpointCatalog.Recovery found;
+
+    private StepReplay(RecordedRun run, long step, long ofChapter, String digest) throws IOException {
+        this.digest = digest;
+        this.run = run;
+        this.step = step;
+        this.part = ReplayPlan.chapters(run.ledger().replayChapters(), ofChapter, ofChapter)
+                .get(0);
+        Chapter chapter = part.chapter();
+        RecoveryRule.Wanted wanted = new RecoveryRule.Wanted(digest, chapter.fingerprint(), chapter.step(), false);
+        this.found = Files.isDirectory(run.checkpoints())
+                ? new CheckpointCatalog(new DirectoryStore(run.checkpoints())).recover(wanted, step)
+                : new CheckpointCatalog.Recovery(null, true, chapter.step() > 0, ReasonCode.NO_CHECKPOINT.of());
+        if (found.lost()) {
+            throw new IOException(
+                    "step " + step + " of " + run.dir() + " cannot be replayed: chapter " + chapter.number()
+                            + " began after step " + chapter.step() + ", and none of its checkpoints up to step " + step
+                            + " is left. " + nearest() + ". checkpoint.keep_every keeps old checkpoints");
+        }
+    }
+
+    /** The state after a step. Step 0 is the run's start. */
+    public static StepReplay after(RecordedRun run, long step) throws IOException {
+        run.requireStep(step, 0);
+        return new StepReplay(run, step, Math.max(1, step), digest(run));
+    }
+
+    /** The state that a fork starts from. Its folder may not name its recipe's digest yet. */
+    public static StepReplay ofFork(RecordedRun fork, String digest) throws IOException {
+        long step = fork.spec().fork().step();
+        return new StepReplay(fork, step, step, digest);
+    }
+
+    /** The state before a step, with the arithmetic of that step. */
+    public static StepReplay before(RecordedRun run, long step) throws IOException {
+        run.requireStep(step, 1);
+        return new StepReplay(run, step - 1, step, digest(run));
+    }
+
+    private static String digest(RecordedRun run) throws IOException {
+        String digest = FolderRecipe.digest(run.dir());
+        if (digest == null) {
+            throw new IOException(run.dir() + " is a fork that has not started yet: start it, or use its parent");
+        }
+        return digest;
+    }
+
+    /** The verified checkpoint of the step itself, if the run keeps it. */
+    public Optional<CheckpointFolder> kept() {
+        return base().filter(checkpoint -> checkpoint.manifest().facts().step() == step);
+    }
+
+    /** The verified checkpoint that the replay starts from; empty for the run's start. */
+    public Optional<CheckpointFolder> base() {
+        return Optional.ofNullable(found.checkpoint());
+    }
+
+    /** That of the workers which computed the step; empty if neither the ledger nor a checkpoint names it. */
+    public Optional<Fingerprint> fingerprint() throws IOException {
+        Fingerprint known = ReplayPlan.fingerprint(part, run.kept());
+        // the line of a fork names the fingerprint of the steps before it
+        return Optional.ofNullable(known).or(() -> run.ledger().chapters().stream()
+                .filter(chapter -> chapter.step() > 0 && chapter.step() < part.end())
+                .findFirst()
+                .map(Chapter::fingerprint));
+    }
+
+    /** The steps from the base on, cut where a fork changed the settings. */
+    public List<ReplayStage> stages() throws IOException {
+        long first =
+                base().map(checkpoint -> checkpoint.manifest().facts().step()).orElse(0L) + 1;
+        Fingerprint fingerprint = fingerprint().orElse(null);
+        List<ReplayStage> stages = new ArrayList<>();
+        for (ReplayPlan.Part steps : ReplayPlan.chapters(run.ledger().chapters(), first, step)) {
+            Chapter chapter = steps.chapter();
+            RunSpec then = run.prepared(run.recipeOf(steps.to()));
+            stages.add(new ReplayStage(
+                    new Chapter(chapter.number(), chapter.step(), fingerprint, chapter.differs()),
+                    then.train().cutAt(steps.to()),
+                    then.objective()));
+        }
+        return stages;
+    }
+
+    /** Returns this machine's fingerprint. Refuses a machine that is known to compute other bits. */
+    public Fingerprint requireThisMachine() throws IOException {
+        Fingerprint wanted = fingerprint().orElse(null);
+        RunSetup setup = run.setupOf(step).matching(wanted);
+        try (DeviceThread device = DeviceThread.start(
+                Placement.of(run.spec().train().device()), new DeviceSettings(run.threads(wanted), 1))) {
+            Fingerprint here = device.call("take the fingerprint", () -> {
+                try (KernelLibrary host = KernelLibrary.open()) {
+                    return RunDevice.fingerprint(host, setup);
+                }
+            });
+            requireFingerprint(wanted, here);
+            return here;
+        }
+    }
+
+    /** Refuses a run whose starting model is not what it was. */
+    public void requireSameStart(String digestNow) throws IOException {
+        if (!digestNow.equals(digest)) {
+            throw new IOException("the starting model or the validation data of " + run.dir()
+                    + " changed after the run began, or its recipe was edited: restore what " + RunFolder.RECIPE
+                    + " names");
+        }
+    }
+
+    /** Replays up to the step, and hands the state to {@code use}. */
+    public <T> T replay(Replay.Listener listener, Use<T> use) throws IOException {
+        CheckpointFacts facts = found.checkpoint() == null
+                ? null
+                : found.checkpoint().manifest().facts();
+        Base base =
+                facts == null ? Base.initial() : Base.checkpoint(facts.step(), facts.appliedSteps(), facts.folder());
+        Fingerprint fingerprint = fingerprint().orElse(null);
+        try (RunData data = run.openData(listener::note);
+                DeviceThread device = DeviceThread.start(
+                        Placement.of(run.spec().train().device()), new DeviceSettings(run.threads(fingerprint), 1))) {
+            requireSameStart(data.recipeDigest());
+            return device.call("replay", () -> {
+                try (KernelLibrary library = KernelLibrary.open();
+                        Replay replay = new Replay(library, run, data, base, fingerprint)) {
+                    requireFingerprint(fingerprint, replay.fingerprint());
+                    advance(replay, listener);
+                    return use.with(replay);
+                } catch (IOException e) {
+                    throw new UncheckedIOException(e);
+                }
+            });
+        } catch (UncheckedIOException e) {
+            throw e.getCause();
+        }
+    }
+
+    private void requireFingerprint(Fingerprint wanted, Fingerprint here) throws IOException {
+        Optional<String> difference = wanted == null ? Optional.empty() : wanted.difference(here);
+        if (difference.isPresent() && step > 0) {
+            throw new IOException("step " + step + " of " + run.dir() + " cannot be reproduced on this machine: "
+                    + difference.get() + ". Use a machine like those of chapter "
+                    + part.chapter().number() + ". " + nearest());
+        }
+    }
+
+    private void advance(Replay replay, Replay.Listener listener) throws IOException, InterruptedException {
+        long base = replay.step();
+        if (base < step) {
+            listener.note("replaying steps " + (base + 1) + " to " + step + " of " + run.dir());
+            listener.computed(0, step - base);
+        }
+        while (replay.step() < step) {
+            requireRepeated(replay.next());
+            listener.computed(replay.step() - base, step - base);
+        }
+    }
+
+    /** Refuses to use a state whose replay differs from the ledger. */
+    public void requireRepeated(ReplayRule.Decision compared) throws IOException {
+        if (compared instanceof ReplayRule.Differs differs) {
+            throw new IOException(run.dir() + ": " + differs.reason() + ". The replay is not used. Steps up to "
+                    + (differs.step() - 1) + " can be rebuilt. " + nearest());
+        }
+    }
+
+    /** A sentence with the kept checkpoints on both sides of the step. */
+    private String nearest() throws IOException {
+        NavigableSet<Long> steps = new TreeSet<>();
+        run.kept().forEach(kept -> steps.add(kept.step()));
+        List<String> near = Stream.of(steps.floor(step), steps.higher(step))
+                .filter(Objects::nonNull)
+                .map(kept -> "step " + kept)
+                .toList();
+        return near.isEmpty()
+                ? "The run keeps no checkpoint"
+                : "The nearest " + (near.size() == 1 ? "checkpoint is " : "checkpoints are ")
+                        + String.join(" and ", near);
+    }
+}

@@ -1,0 +1,44 @@
+package org.steelworks.ops.run.scores;
+
+import org.steelworks.core.spec.Thinking;
+import org.steelworks.eval.run.EvalSpec;
+import org.steelworks.eval.run.PromptOptions;
+import org.steelworks.eval.task.EvalTask;
+import org.steelworks.eval.task.Style;
+
+/** Says how a task is asked, in the options of {@code steel eval}: equal texts, equal questions. */
+final class EvalRequest {
+    private EvalRequest() {}
+
+    static String of(EvalSpec spec, EvalTask task) {
+        StringBuilder text = new StringBuilder("--tasks ").append(task.key());
+        if (task == EvalTask.PERPLEXITY || task.readsOwnFiles()) {
+            // any text may be measured, while an exam's questions are the same everywhere
+            text.append(" --data ").append(spec.data(task).toAbsolutePath().normalize());
+        }
+        if (spec.limit() != EvalSpec.ALL) {
+            text.append(" --limit ").append(spec.limit());
+        }
+        if (spec.fewShot() > 0) {
+            text.append(" --few-shot ").append(spec.fewShot());
+        }
+        PromptOptions asking = spec.asking();
+        flag(text, " --chat", asking.chat());
+        flag(text, " --letters", asking.letters());
+        flag(text, " --reasoned", asking.reasoned());
+        flag(text, " --thinking " + asking.thinking().key(), asking.thinking() != Thinking.AUTO);
+        flag(text, " --base " + spec.base(), spec.base() != null);
+        flag(text, " --style " + asking.style().key(), asking.style() != Style.ORIGINAL);
+        flag(text, " --split " + asking.split(), !asking.split().isEmpty());
+        flag(text, " --reward " + asking.reward().name(), task == EvalTask.EXAMPLES);
+        if (spec.promptMappers() != null) {
+            String names = spec.promptMappers().isEmpty() ? "none" : String.join(",", spec.promptMappers());
+            text.append(" --prompt-mappers ").append(names);
+        }
+        return text.toString();
+    }
+
+    private static void flag(StringBuilder text, String option, boolean given) {
+        text.append(given ? option : "");
+    }
+}

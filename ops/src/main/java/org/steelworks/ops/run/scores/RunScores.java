@@ -1,0 +1,90 @@
+package org.steelworks.ops.run.scores;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Clock;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.steelworks.checkpoint.catalog.CheckpointLocation;
+import org.steelworks.eval.run.EvalSpec;
+import org.steelworks.eval.score.ScoreReport;
+import org.steelworks.eval.task.EvalTask;
+import org.steelworks.ops.run.curves.RunPlots;
+import org.steelworks.ops.run.curves.TensorBoardFile;
+import org.steelworks.ops.run.files.RunFolder;
+
+/** Adds what a checkpoint scored to the curves of its run: {@code scores.jsonl}, TensorBoard, {@code plots}. */
+public final class RunScores {
+    /** A folder of its own: TensorBoard leaves a file for good once the folder has a newer one, and the run still writes. */
+    private static final String TENSORBOARD = "tensorboard/eval";
+
+    private static final Pattern CHECKPOINT = Pattern.compile("step-(\\d{8})");
+
+    private RunScores() {}
+
+    /**
+     * Adds the scores of an evaluation where it was one of a run's checkpoint.
+     *
+     * @return what a user should know: that they could not be added
+     */
+    public static Optional<String> add(EvalSpec spec, ScoreReport report, Clock clock) {
+        Path model = Path.of(report.model()).toAbsolutePath().normalize();
+        Path run = RunFolder.of(model);
+        Matcher name = CHECKPOINT.matcher(model.getFileName().toString());
+        if (!name.matches() || !Files.isRegularFile(run.resolve(RunFolder.RECIPE))) {
+            return Optional.empty();
+        }
+        try {
+            List<Score> added = ScoresFile.add(run, scores(run, Long.parseLong(name.group(1)), spec, report, clock));
+            if (!added.isEmpty()) {
+                show(run, added, clock);
+            }
+            return Optional.empty();
+        } catch (IOException e) {
+            return Optional.of(
+                    "the run " + run + " does not show these scores, because its files cannot be written: " + e);
+        }
+    }
+
+    private static List<Score> scores(Path run, long step, EvalSpec spec, ScoreReport report, Clock clock)
+            throws IOException {
+        long chapter = CheckpointLocation.whole(run).stream()
+                .filter(whole -> whole.step() == step)
+                .mapToLong(CheckpointLocation.Whole::chapter)
+                .findFirst()
+                .orElse(1);
+        List<Score> scores = new ArrayList<>();
+        for (ScoreReport.Headline headline : report.headlines()) {
+            for (EvalTask task : spec.tasks()) {
+                if (headline.task().startsWith(task.key()) && Double.isFinite(headline.value())) {
+                    scores.add(new Score(
+                            step,
+                            chapter,
+                            headline.task(),
+                            headline.metric(),
+                            headline.value(),
+                            headline.questions(),
+                            EvalRequest.of(spec, task),
+                            clock.instant()));
+                }
+            }
+        }
+        return scores;
+    }
+
+    private static void show(Path run, List<Score> added, Clock clock) throws IOException {
+        try (TensorBoardFile events = TensorBoardFile.create(run.resolve(TENSORBOARD), "scores", clock)) {
+            for (Score score : added) {
+                events.scalars(score.step(), Map.of("eval/" + score.task(), score.value()));
+            }
+        }
+        for (ScoreCurve curve : ScoreCurve.of(ScoresFile.read(run))) {
+            RunPlots.write(run.resolve("plots"), "eval_" + curve.task(), curve.line(curve.task() + " over steps"));
+        }
+    }
+}

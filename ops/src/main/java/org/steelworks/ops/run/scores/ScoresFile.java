@@ -1,0 +1,110 @@
+package org.steelworks.ops.run.scores;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.time.DateTimeException;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import org.steelworks.core.io.Disk;
+import org.steelworks.ops.run.files.FileEnd;
+
+/**
+ * {@code scores.jsonl} in a run's folder. It only grows, by a line for each new score, and may be read while it is written.
+ * Lines that are torn or say something else do not count. Several processes may add to it.
+ */
+public final class ScoresFile {
+    /** Its name. */
+    public static final String FILE = "scores.jsonl";
+
+    /** As much of its end as is read: about forty thousand scores. */
+    private static final int MOST_BYTES = 8 << 20;
+
+    private static final ObjectMapper JSON = new ObjectMapper();
+
+    private ScoresFile() {}
+
+    /** The scores of a run in the order in which they came; none where there is no file. */
+    public static List<Score> read(Path run) throws IOException {
+        return FileEnd.lines(run.resolve(FILE), MOST_BYTES).stream()
+                .flatMap(line -> parse(line).stream())
+                .toList();
+    }
+
+    private static Optional<Score> parse(String line) {
+        try {
+            JsonNode node = JSON.readTree(line);
+            return node.path("step").isIntegralNumber() && node.path("value").isNumber() && node.hasNonNull("task")
+                    ? Optional.of(new Score(
+                            node.path("step").longValue(),
+                            node.path("chapter").asLong(1),
+                            node.path("task").asText(),
+                            node.path("metric").asText(),
+                            node.path("value").doubleValue(),
+                            node.path("questions").asLong(),
+                            node.path("asked").asText(),
+                            Instant.parse(node.path("time").asText())))
+                    : Optional.empty();
+        } catch (JsonProcessingException | DateTimeException e) {
+            return Optional.empty();
+        }
+    }
+
+    /**
+     * Adds those that the file does not have yet.
+     *
+     * @return these
+     */
+    static List<Score> add(Path run, List<Score> scores) throws IOException {
+        List<Score> known = read(run);
+        List<Score> added = scores.stream()
+                .filter(score -> known.stream().noneMatch(score::repeats))
+                .toList();
+        if (added.isEmpty()) {
+            return added;
+        }
+        Path file = run.resolve(FILE);
+        StringBuilder lines = new StringBuilder(endsInALine(file) ? "" : "\n");
+        added.forEach(score -> lines.append(line(score)).append('\n'));
+        ByteBuffer bytes = ByteBuffer.wrap(lines.toString().getBytes(StandardCharsets.UTF_8));
+        try (FileChannel channel = FileChannel.open(
+                file, StandardOpenOption.CREATE, StandardOpenOption.WRITE, StandardOpenOption.APPEND)) {
+            Disk.write(channel, bytes);
+            channel.force(true);
+        }
+        return added;
+    }
+
+    /** Whoever wrote before may have been killed in the middle of a line. */
+    private static boolean endsInALine(Path file) throws IOException {
+        if (!Files.exists(file) || Files.size(file) == 0) {
+            return true;
+        }
+        try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ)) {
+            ByteBuffer last = ByteBuffer.allocate(1);
+            return channel.read(last, channel.size() - 1) < 1 || last.get(0) == '\n';
+        }
+    }
+
+    private static ObjectNode line(Score score) {
+        ObjectNode line = JsonNodeFactory.instance.objectNode();
+        line.put("step", score.step());
+        if (score.chapter() > 1) {
+            line.put("chapter", score.chapter());
+        }
+        line.put("task", score.task()).put("metric", score.metric()).put("value", score.value());
+        return line.put("questions", score.questions())
+                .put("asked", score.asked())
+                .put("time", score.time().toString());
+    }
+}

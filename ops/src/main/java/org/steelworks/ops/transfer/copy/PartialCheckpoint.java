@@ -1,0 +1,67 @@
+package org.steelworks.ops.transfer.copy;
+
+import java.io.IOException;
+import java.io.RandomAccessFile;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.BitSet;
+import java.util.List;
+import java.util.Map;
+import org.steelworks.checkpoint.format.BucketEntry;
+import org.steelworks.checkpoint.format.Manifest;
+import org.steelworks.checkpoint.format.ManifestText;
+import org.steelworks.core.io.Disk;
+
+/**
+ * A node's copy of some buckets of a checkpoint: the manifest, and sparse files of full length. Workers open it like any checkpoint. They
+ * check each bucket that they read, so a hole cannot pass for state. Any thread, but one fetch at a time.
+ */
+final class PartialCheckpoint {
+    private final Path folder;
+    private final BitSet present = new BitSet();
+    private volatile long generation = -1;
+
+    PartialCheckpoint(Path folder) {
+        this.folder = folder;
+    }
+
+    /** Lays out the files, and returns those of the wanted buckets that are missing. Blocks on the disk. */
+    synchronized List<BucketEntry> prepare(byte[] text, BitSet wanted) throws IOException {
+        Path file = folder.resolve(Manifest.FILE);
+        Manifest manifest = ManifestText.parse(text, file.toString());
+        // after a rollback, the run may have written another checkpoint of the same step
+        if (!Files.exists(file) || !Arrays.equals(Files.readAllBytes(file), text)) {
+            present.clear();
+            Disk.delete(folder);
+            Files.createDirectories(folder);
+            for (Map.Entry<String, List<BucketEntry>> part : manifest.files().entrySet()) {
+                try (RandomAccessFile sparse =
+                        new RandomAccessFile(folder.resolve(part.getKey()).toFile(), "rw")) {
+                    sparse.setLength(BucketEntry.layout(part.getValue().stream()
+                                    .map(BucketEntry::bucket)
+                                    .toList())
+                            .fileBytes());
+                }
+            }
+            Files.write(file, text);
+        }
+        return wanted.stream()
+                .filter(bucket -> !present.get(bucket))
+                .mapToObj(manifest.buckets()::get)
+                .toList();
+    }
+
+    synchronized void arrived(BucketEntry entry) {
+        present.set(entry.bucket().ordinal());
+    }
+
+    void completeFor(long number) {
+        generation = number;
+    }
+
+    /** Whether the buckets that this node holds in a generation are present. */
+    boolean isCompleteFor(long number) {
+        return generation == number;
+    }
+}

@@ -1,0 +1,335 @@
+package org.steelworks.ops.transfer.copy;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
+import org.apache.pekko.Done;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.actor.typed.javadsl.AskPattern;
+import org.apache.pekko.actor.typed.receptionist.Receptionist;
+import org.apache.pekko.pattern.Patterns;
+import org.apache.pekko.stream.ActorAttributes;
+import org.apache.pekko.stream.IOResult;
+import org.apache.pekko.stream.javadsl.FileIO;
+import org.apache.pekko.stream.javadsl.Sink;
+import org.apache.pekko.stream.javadsl.Source;
+import org.apache.pekko.stream.javadsl.StreamRefs;
+import org.apache.pekko.util.ByteString;
+import org.steelworks.checkpoint.format.BucketEntry;
+import org.steelworks.checkpoint.format.CheckpointFacts;
+import org.steelworks.checkpoint.format.Manifest;
+import org.steelworks.checkpoint.format.ManifestText;
+import org.steelworks.checkpoint.format.StatePart;
+import org.steelworks.core.generation.Base;
+import org.steelworks.core.generation.GenerationPlan;
+import org.steelworks.core.id.RunId;
+import org.steelworks.core.id.WorkerId;
+import org.steelworks.core.io.Disk;
+import org.steelworks.core.protocol.RunSetup;
+import org.steelworks.core.protocol.WorkerProtocol;
+import org.steelworks.ops.transfer.copy.CopyProtocol.Content;
+import org.steelworks.ops.transfer.copy.CopyProtocol.ListFiles;
+import org.steelworks.ops.transfer.copy.CopyProtocol.Listed;
+import org.steelworks.ops.transfer.copy.CopyProtocol.Place;
+import org.steelworks.ops.transfer.copy.CopyProtocol.Read;
+import org.steelworks.ops.transfer.copy.CopyProtocol.Store;
+import org.steelworks.ops.transfer.copy.CopyProtocol.Stored;
+import org.steelworks.ops.transfer.copy.CopyProtocol.ToHost;
+
+/**
+ * What the workers of this node have of runs that another machine coordinates: the starting model and the buckets that they hold, copied
+ * once for all workers, and the parts of checkpoints that they write, which go where the run's are. Any thread.
+ */
+public final class RunCopies {
+    private static final Duration ANSWER_WITHIN = Duration.ofSeconds(10);
+    /** Time without a byte after which a transfer has failed. A disk that flushes its cache may block writers for minutes. */
+    private static final Duration STALL = Duration.ofMinutes(10);
+    /** Pekko needs a limit for an ask. This one only frees the reply address of an upload that {@link UploadWatchdog} ended. */
+    private static final Duration LONGEST_ASK = Duration.ofDays(30);
+
+    private static final int LOOKUPS = 10;
+
+    private final ActorSystem<?> system;
+    private final Path dir;
+    private final Map<Path, CompletionStage<Done>> underWay = new ConcurrentHashMap<>();
+    private final Map<Path, PartialCheckpoint> partial = new ConcurrentHashMap<>();
+    private final AtomicLong fetched = new AtomicLong();
+    /** Workers of this node that serve a run; with the last one its copies go. */
+    private final Map<RunId, Set<WorkerId>> users = new HashMap<>();
+
+    /**
+     * @param dir folder that is for copies alone
+     * @param inUse whether workers of the node's previous actor system still use its contents; otherwise they are deleted
+     */
+    public RunCopies(ActorSystem<?> system, Path dir, boolean inUse) throws IOException {
+        this.system = system;
+        this.dir = dir;
+        if (!inUse) {
+            Disk.delete(dir);
+        }
+    }
+
+    /** What a worker of this node is told of the run: folders of its own. */
+    public RunSetup local(RunSetup setup) {
+        return new RunSetup(
+                setup.run(),
+                setup.model(),
+                setup.train(),
+                setup.sequenceLength(),
+                setup.init().isEmpty() ? "" : init(setup.run()).toString(),
+                checkpoints(setup.run()).toString(),
+                setup.checkpointEvery(),
+                setup.validationBatches(),
+                setup.objective(),
+                setup.threads(),
+                setup.arithmetic());
+    }
+
+    /** A worker serves the run. */
+    public synchronized void enters(RunId run, WorkerId worker) {
+        users.computeIfAbsent(run, key -> new HashSet<>()).add(worker);
+    }
+
+    /** A worker serves the run no longer. */
+    public synchronized void leaves(RunId run, WorkerId worker) {
+        Set<WorkerId> left = users.getOrDefault(run, new HashSet<>());
+        if (left.remove(worker) && left.isEmpty()) {
+            users.remove(run);
+            partial.keySet().removeIf(folder -> folder.startsWith(checkpoints(run)));
+            try {
+                Disk.delete(dir.resolve(run.value()));
+            } catch (IOException e) {
+                system.log().warn("the copies of run {} cannot be deleted: {}", run, e.toString());
+            }
+        }
+    }
+
+    /** Whether this node has all that its workers read to enter a generation. */
+    public boolean has(RunSetup setup, GenerationPlan plan) {
+        return !lacksStart(setup, plan.base()) && !lacksBuckets(setup.run(), plan);
+    }
+
+    /** Whether workers need the model that the run began with, wherever they go on from: its weights, or the tokenizer beside them. */
+    private static boolean needsStart(RunSetup setup) {
+        return setup.needsStart()
+                || (setup.objective() != null && setup.objective().grpo() != null);
+    }
+
+    private boolean lacksStart(RunSetup setup, Base base) {
+        return (base.source() == Base.Source.INITIAL || needsStart(setup))
+                && !setup.init().isEmpty()
+                && !Files.isDirectory(init(setup.run()));
+    }
+
+    private boolean lacksBuckets(RunId run, GenerationPlan plan) {
+        if (plan.base().source() != Base.Source.CHECKPOINT) {
+            return false;
+        }
+        PartialCheckpoint copy =
+                partial.get(checkpoints(run).resolve(plan.base().checkpoint()));
+        return copy == null || !copy.isCompleteFor(plan.generation().number());
+    }
+
+    /**
+     * Copies what is missing. Whoever asks meanwhile waits for the copy under way, which may be for an older plan: check {@link #has} again.
+     *
+     * @param node the name of this node
+     */
+    public CompletionStage<Done> fetch(RunSetup setup, GenerationPlan plan, String node) {
+        RunId run = setup.run();
+        CompletionStage<Done> nothing = CompletableFuture.completedFuture(Done.getInstance());
+        CompletionStage<Done> start =
+                lacksStart(setup, plan.base()) ? once(init(run), to -> fetchStart(run, to)) : nothing;
+        CompletionStage<Done> buckets = lacksBuckets(run, plan)
+                ? once(checkpoints(run).resolve(plan.base().checkpoint()), to -> fetchBuckets(run, plan, node, to))
+                : nothing;
+        return start.thenCombine(buckets, (one, other) -> one);
+    }
+
+    /** Copies only the starting model, unless it is here. Its host may be so new that this node has not heard of it yet. */
+    public CompletionStage<Path> fetchModel(RunId run) {
+        return once(init(run), to -> Patterns.retry(() -> host(run), LOOKUPS, Duration.ofSeconds(1), system)
+                        .thenCompose(found -> Files.isDirectory(to)
+                                ? CompletableFuture.completedFuture(Done.getInstance())
+                                : fetchStart(run, to)))
+                .thenApply(done -> init(run));
+    }
+
+    private CompletionStage<Done> once(Path to, Function<Path, CompletionStage<Done>> copy) {
+        return underWay.computeIfAbsent(
+                to, folder -> copy.apply(folder).whenComplete((done, failure) -> forget(folder)));
+    }
+
+    /** Later, so that a copy that ends at once does not end within its own beginning. */
+    private void forget(Path folder) {
+        system.executionContext().execute(() -> underWay.remove(folder));
+    }
+
+    private CompletionStage<Done> fetchStart(RunId run, Path to) {
+        Path unfinished = to.resolveSibling(to.getFileName() + ".tmp");
+        return host(run).thenCompose(host -> this.<Listed>ask(host, reply -> new ListFiles(Place.INIT, "", reply))
+                .thenCompose(listed -> {
+                    require(listed.failure());
+                    make(unfinished);
+                    return Source.from(listed.files())
+                            .mapAsync(1, name -> fetchFile(host, name, unfinished))
+                            .run(system);
+                })
+                .thenApply(done -> {
+                    move(unfinished, to);
+                    return done;
+                }));
+    }
+
+    private CompletionStage<Done> fetchFile(ActorRef<ToHost> host, String name, Path to) {
+        return this.<Content>ask(host, reply -> new Read(Place.INIT, name, 0, Long.MAX_VALUE, reply))
+                .thenCompose(content -> write(name, content, content.bytes(), FileIO.toPath(to.resolve(name))));
+    }
+
+    private CompletionStage<Done> fetchBuckets(RunId run, GenerationPlan plan, String node, Path to) {
+        PartialCheckpoint copy = partial.computeIfAbsent(to, PartialCheckpoint::new);
+        String folder = plan.base().checkpoint();
+        return host(run)
+                .thenCompose(host -> Source.completionStage(fetchManifest(host, folder))
+                        .mapConcat(manifest -> copy.prepare(
+                                manifest.toArray(), plan.generation().heldOn(node)))
+                        .mapAsync(
+                                1, entry -> fetchBucket(host, folder, entry, to).thenApply(done -> entry))
+                        .async(ActorAttributes.IODispatcher().dispatcher())
+                        .runForeach(copy::arrived, system))
+                .thenApply(done -> {
+                    copy.completeFor(plan.generation().number());
+                    return done;
+                });
+    }
+
+    private CompletionStage<ByteString> fetchManifest(ActorRef<ToHost> host, String folder) {
+        String name = folder + "/" + Manifest.FILE;
+        return this.<Content>ask(host, reply -> new Read(Place.CHECKPOINTS, name, 0, ManifestText.MAX_BYTES, reply))
+                .thenCompose(
+                        content -> bytes(content).runFold(ByteString.emptyByteString(), ByteString::concat, system));
+    }
+
+    /** A bucket's weights and moments are adjacent in their file. */
+    private CompletionStage<Done> fetchBucket(ActorRef<ToHost> host, String folder, BucketEntry entry, Path to) {
+        String name = folder + "/" + entry.file();
+        long offset = entry.position(StatePart.WEIGHTS);
+        long length = StatePart.values().length * entry.partBytes();
+        var inPlace = FileIO.toPath(to.resolve(entry.file()), Set.of(StandardOpenOption.WRITE), offset);
+        return this.<Content>ask(host, reply -> new Read(Place.CHECKPOINTS, name, offset, length, reply))
+                .thenCompose(content -> write(name, content, length, inPlace));
+    }
+
+    private CompletionStage<Done> write(
+            String name, Content content, long expected, Sink<ByteString, CompletionStage<IOResult>> file) {
+        return bytes(content).runWith(file, system).thenApply(written -> {
+            if (written.count() != expected) {
+                throw failure(name + ": " + written.count() + " of " + expected + " bytes arrived");
+            }
+            return Done.getInstance();
+        });
+    }
+
+    private Source<ByteString, ?> bytes(Content content) {
+        require(content.failure());
+        return content.content().getSource().idleTimeout(STALL).map(piece -> {
+            fetched.addAndGet(piece.size());
+            return piece;
+        });
+    }
+
+    /** Bytes that this node has fetched so far. */
+    public long fetched() {
+        return fetched.get();
+    }
+
+    /** Brings a worker's part of a checkpoint to the others; it stays here where that fails. */
+    public CompletionStage<Done> send(WorkerProtocol.Saved saved) {
+        String name = CheckpointFacts.temporaryFolder(saved.step()) + "/" + saved.file();
+        Path file = checkpoints(saved.run()).resolve(name);
+        return host(saved.run())
+                .thenCompose(host -> UploadWatchdog.upload(
+                        FileIO.fromPath(file, RunFilesHost.CHUNK_BYTES),
+                        STALL,
+                        bytes -> AskPattern.<ToHost, Stored>ask(
+                                host,
+                                reply -> new Store(
+                                        name, saved.fileBytes(), bytes.runWith(StreamRefs.sourceRef(), system), reply),
+                                LONGEST_ASK,
+                                system.scheduler())))
+                .thenApply(stored -> {
+                    require(stored.failure());
+                    try {
+                        Files.deleteIfExists(file);
+                    } catch (IOException e) {
+                        system.log().warn("{} cannot be deleted: {}", file, e.toString());
+                    }
+                    return Done.getInstance();
+                });
+    }
+
+    private CompletionStage<ActorRef<ToHost>> host(RunId run) {
+        return AskPattern.<Receptionist.Command, Receptionist.Listing>ask(
+                        system.receptionist(),
+                        reply -> Receptionist.find(CopyProtocol.key(run), reply),
+                        ANSWER_WITHIN,
+                        system.scheduler())
+                .thenApply(listing -> listing.getServiceInstances(CopyProtocol.key(run)).stream()
+                        .findAny()
+                        .orElseThrow(() -> failure("no node has the files of run " + run + " now")));
+    }
+
+    private <T> CompletionStage<T> ask(ActorRef<ToHost> host, Function<ActorRef<T>, ToHost> message) {
+        return AskPattern.ask(host, message::apply, ANSWER_WITHIN, system.scheduler());
+    }
+
+    private Path checkpoints(RunId run) {
+        return dir.resolve(run.value()).resolve("checkpoints");
+    }
+
+    private Path init(RunId run) {
+        return dir.resolve(run.value()).resolve("init");
+    }
+
+    private static void require(String failure) {
+        if (!failure.isEmpty()) {
+            throw failure(failure);
+        }
+    }
+
+    private static CompletionException failure(String why) {
+        return new CompletionException(new IOException(why));
+    }
+
+    private static void make(Path folder) {
+        try {
+            Disk.delete(folder);
+            Files.createDirectories(folder);
+        } catch (IOException e) {
+            throw new CompletionException(e);
+        }
+    }
+
+    private static void move(Path from, Path to) {
+        try {
+            Disk.delete(to);
+            Files.move(from, to, StandardCopyOption.ATOMIC_MOVE);
+        } catch (IOException e) {
+            throw new CompletionException(e);
+        }
+    }
+}

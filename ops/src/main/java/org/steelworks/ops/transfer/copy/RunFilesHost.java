@@ -1,0 +1,169 @@
+package org.steelworks.ops.transfer.copy;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.List;
+import java.util.Optional;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.Behavior;
+import org.apache.pekko.actor.typed.DispatcherSelector;
+import org.apache.pekko.actor.typed.javadsl.AbstractBehavior;
+import org.apache.pekko.actor.typed.javadsl.ActorContext;
+import org.apache.pekko.actor.typed.javadsl.Behaviors;
+import org.apache.pekko.actor.typed.javadsl.Receive;
+import org.apache.pekko.actor.typed.receptionist.Receptionist;
+import org.apache.pekko.japi.Pair;
+import org.apache.pekko.stream.IOResult;
+import org.apache.pekko.stream.javadsl.FileIO;
+import org.apache.pekko.stream.javadsl.Source;
+import org.apache.pekko.stream.javadsl.StreamRefs;
+import org.apache.pekko.util.ByteString;
+import org.steelworks.core.id.RunId;
+import org.steelworks.core.io.Disk;
+import org.steelworks.core.io.Futures;
+import org.steelworks.ops.transfer.copy.CopyProtocol.Content;
+import org.steelworks.ops.transfer.copy.CopyProtocol.ListFiles;
+import org.steelworks.ops.transfer.copy.CopyProtocol.Listed;
+import org.steelworks.ops.transfer.copy.CopyProtocol.Place;
+import org.steelworks.ops.transfer.copy.CopyProtocol.Read;
+import org.steelworks.ops.transfer.copy.CopyProtocol.Store;
+import org.steelworks.ops.transfer.copy.CopyProtocol.Stored;
+import org.steelworks.ops.transfer.copy.CopyProtocol.ToHost;
+
+/**
+ * Gives the files of one run to nodes that have workers of it, and keeps their parts of checkpoints where the run's are. Looks
+ * into folders: spawn on the blocking dispatcher.
+ */
+public final class RunFilesHost extends AbstractBehavior<RunFilesHost.Command> {
+    /** Bytes of a stream's element: a frame of the control link carries it whole. */
+    static final int CHUNK_BYTES = 64 << 10;
+
+    private static final String UNFINISHED = ".part";
+
+    /** Messages. */
+    public sealed interface Command {}
+
+    private record Asked(ToHost message) implements Command {}
+
+    private final Path checkpoints;
+    /** Null where the run begins with weights of its seed. */
+    private final Path init;
+
+    /** @param init folder of the initial model, or empty */
+    public static Behavior<Command> create(RunId run, Path checkpoints, String init) {
+        return Behaviors.setup(
+                context -> new RunFilesHost(context, run, checkpoints, init.isEmpty() ? null : Path.of(init)));
+    }
+
+    private RunFilesHost(ActorContext<Command> context, RunId run, Path checkpoints, Path init) {
+        super(context);
+        this.checkpoints = checkpoints;
+        this.init = init;
+        ActorRef<ToHost> asked = context.messageAdapter(ToHost.class, Asked::new);
+        context.getSystem().receptionist().tell(Receptionist.register(CopyProtocol.key(run), asked));
+    }
+
+    @Override
+    public Receive<Command> createReceive() {
+        return newReceiveBuilder().onMessage(Asked.class, this::onAsked).build();
+    }
+
+    private Behavior<Command> onAsked(Asked asked) {
+        if (asked.message() instanceof ListFiles list) {
+            list.replyTo().tell(listed(list));
+        } else if (asked.message() instanceof Read read) {
+            read.replyTo().tell(content(read));
+        } else if (asked.message() instanceof Store store) {
+            store(store);
+        }
+        return this;
+    }
+
+    private Listed listed(ListFiles asked) {
+        try {
+            List<Path> files = Disk.list(resolve(asked.place(), asked.folder()), Files::isRegularFile);
+            return new Listed(
+                    files.stream()
+                            .map(file -> file.getFileName().toString())
+                            .sorted()
+                            .toList(),
+                    "");
+        } catch (IOException e) {
+            return new Listed(List.of(), Futures.message(e));
+        }
+    }
+
+    private Content content(Read asked) {
+        try {
+            Path file = resolve(asked.place(), asked.file());
+            long bytes = Math.max(0, Math.min(asked.length(), Files.size(file) - asked.offset()));
+            return new Content(
+                    bytes,
+                    range(file, asked.offset(), bytes)
+                            .runWith(StreamRefs.sourceRef(), getContext().getSystem()),
+                    "");
+        } catch (IOException e) {
+            return new Content(0, null, Futures.message(e));
+        }
+    }
+
+    private static Source<ByteString, ?> range(Path file, long offset, long bytes) {
+        return FileIO.fromPath(file, CHUNK_BYTES, offset)
+                .statefulMap(
+                        () -> bytes,
+                        (Long left, ByteString chunk) -> {
+                            ByteString part = chunk.take((int) Math.min(left, chunk.size()));
+                            return Pair.create(left - part.size(), part);
+                        },
+                        left -> Optional.<ByteString>empty())
+                .takeWhile(ByteString::nonEmpty);
+    }
+
+    private void store(Store asked) {
+        try {
+            Path file = resolve(Place.CHECKPOINTS, asked.file());
+            Files.createDirectories(file.getParent());
+            Path part = file.resolveSibling(file.getFileName() + UNFINISHED);
+            // not on this actor: it must answer other nodes while a large file is forced to disk
+            asked.content()
+                    .getSource()
+                    .runWith(FileIO.toPath(part), getContext().getSystem())
+                    .handleAsync(
+                            (result, failure) -> failure == null
+                                    ? publish(part, file, asked.bytes(), result)
+                                    : new Stored(failure.toString()),
+                            getContext().getSystem().dispatchers().lookup(DispatcherSelector.blocking()))
+                    .thenAccept(asked.replyTo()::tell);
+        } catch (IOException e) {
+            asked.replyTo().tell(new Stored(Futures.message(e)));
+        }
+    }
+
+    private static Stored publish(Path part, Path file, long bytes, IOResult written) {
+        if (written.count() != bytes) {
+            return new Stored(written.count() + " of " + bytes + " bytes arrived");
+        }
+        try {
+            Disk.sync(part);
+            Files.move(part, file, StandardCopyOption.ATOMIC_MOVE);
+            Disk.sync(file.getParent());
+            return new Stored("");
+        } catch (IOException e) {
+            return new Stored(Futures.message(e));
+        }
+    }
+
+    private Path resolve(Place place, String name) throws IOException {
+        Path root = place == Place.CHECKPOINTS ? checkpoints : init;
+        if (root == null) {
+            throw new IOException("the run does not start from a model file");
+        }
+        Path path = root.resolve(name).normalize();
+        if (!path.startsWith(root.normalize())) {
+            throw new IOException("'" + name + "' leaves the folder of the run");
+        }
+        return path;
+    }
+}

@@ -1,0 +1,47 @@
+package org.steelworks.ops.transfer.copy;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import org.apache.pekko.stream.javadsl.Source;
+import org.apache.pekko.util.ByteString;
+
+/** Ends an upload that has stopped moving. An upload that moves may take any time. */
+final class UploadWatchdog {
+    /** The receiver's disk may be this many times slower than the link, and all bytes may still be in its page cache. */
+    private static final int SYNC_FACTOR = 10;
+
+    private UploadWatchdog() {}
+
+    /**
+     * The receiver's answer to an upload. Fails when the receiver takes no bytes for {@code stall}, or does not answer after
+     * the last byte within {@code stall} plus ten times the duration of the transfer.
+     *
+     * @param send runs the source that it is given
+     */
+    static <T> CompletionStage<T> upload(
+            Source<ByteString, ?> bytes, Duration stall, Function<Source<ByteString, ?>, CompletionStage<T>> send) {
+        CompletableFuture<T> answer = new CompletableFuture<>();
+        long startNs = System.nanoTime();
+        Source<ByteString, ?> watched = bytes.backpressureTimeout(stall)
+                .watchTermination((nothing, done) -> done.whenComplete((sent, failure) -> {
+                    if (failure != null) {
+                        answer.completeExceptionally(new IOException("the transfer stopped: " + failure, failure));
+                    } else {
+                        long syncNs = stall.toNanos() + SYNC_FACTOR * (System.nanoTime() - startNs);
+                        var unused = answer.orTimeout(syncNs, TimeUnit.NANOSECONDS);
+                    }
+                }));
+        send.apply(watched).whenComplete((result, failure) -> {
+            if (failure == null) {
+                answer.complete(result);
+            } else {
+                answer.completeExceptionally(failure);
+            }
+        });
+        return answer;
+    }
+}

@@ -1,0 +1,55 @@
+package org.steelworks.ops.transfer.download;
+
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import org.apache.commons.io.IOUtils;
+import org.steelworks.checkpoint.huggingface.ExportFile;
+import org.steelworks.core.digest.DigestStream;
+
+/** Collects the files of an archive, the open files that they are read from, and what identifies their bytes. */
+final class Contents implements Closeable {
+    private final List<ExportFile> files = new ArrayList<>();
+    private final List<String> notes = new ArrayList<>();
+    private final List<Closeable> sources = new ArrayList<>();
+    private final DigestStream version = new DigestStream();
+
+    /** @param identity differs whenever the file's bytes do */
+    void add(String folder, ExportFile file, String identity) {
+        String name = folder + "/" + file.name();
+        files.add(new ExportFile(name, file.size(), file.content()));
+        version.put(
+                ByteBuffer.wrap((name + "\0" + file.size() + "\0" + identity + "\0").getBytes(StandardCharsets.UTF_8)));
+    }
+
+    /** Keeps a source open until this is closed. */
+    <T extends Closeable> T hold(T source) {
+        sources.add(source);
+        return source;
+    }
+
+    void note(String sentence) {
+        notes.add(sentence);
+    }
+
+    List<ExportFile> files() {
+        return List.copyOf(files);
+    }
+
+    List<String> notes() {
+        return List.copyOf(notes);
+    }
+
+    /** No file can be added after this. */
+    String version() {
+        return version.digest().hex();
+    }
+
+    @Override
+    public void close() throws IOException {
+        IOUtils.close(sources.toArray(Closeable[]::new));
+    }
+}

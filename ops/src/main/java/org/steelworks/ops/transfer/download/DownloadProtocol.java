@@ -1,0 +1,61 @@
+package org.steelworks.ops.transfer.download;
+
+import java.util.List;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.steelworks.core.job.JobMessage;
+import org.steelworks.core.job.JobView;
+import org.steelworks.core.tensor.DType;
+
+/** Messages between the node that serves a download over HTTP and the {@link DownloadHost}. */
+public final class DownloadProtocol {
+    /** Bytes of each block of an archive except the last. Clients depend on this size. */
+    public static final int BLOCK_BYTES = 512 << 10;
+
+    private DownloadProtocol() {}
+
+    /** To the host. */
+    public sealed interface Command extends JobMessage {}
+
+    /**
+     * Opens the archive of a job.
+     *
+     * @param name title of the model card
+     * @param version of the archive whose transfer is resumed; null for the newest
+     */
+    public record Open(JobView job, String name, DType dtype, String version, ActorRef<Answer> replyTo)
+            implements Command {}
+
+    /** Reads the block that starts at {@code offset} of an open archive. */
+    public record Read(String version, long offset, ActorRef<Answer> replyTo) implements Command {}
+
+    /** From the host. */
+    public sealed interface Answer extends JobMessage {}
+
+    /**
+     * An open archive.
+     *
+     * @param version equal versions have equal bytes, on every node
+     * @param notes sentences for the user
+     */
+    public record Opened(String version, long bytes, List<String> notes) implements Answer {}
+
+    /** The archive is not open yet; the same request has to be sent again. */
+    public record Pending(String reason) implements Answer {}
+
+    /** @param checksum XXH3-128 of the bytes, in hexadecimal */
+    @SuppressWarnings("ArrayRecordComponent")
+    public record Block(byte[] bytes, String checksum) implements Answer {}
+
+    /** Why there is no archive or block, and what to do. */
+    public record Refused(Cause cause, String reason, String hint) implements Answer {}
+
+    /** Kinds of refusals. */
+    public enum Cause {
+        /** The job has no checkpoint or results yet. */
+        NOTHING_YET,
+        /** The files are damaged, linked or outside the job's folder. */
+        UNREADABLE,
+        /** The requested version is no longer available. */
+        CHANGED
+    }
+}

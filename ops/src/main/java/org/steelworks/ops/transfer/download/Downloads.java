@@ -1,0 +1,154 @@
+package org.steelworks.ops.transfer.download;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.steelworks.core.digest.Digest128;
+import org.steelworks.core.id.JobId;
+import org.steelworks.core.io.Daemons;
+import org.steelworks.core.job.JobOwner;
+import org.steelworks.core.tensor.DType;
+import org.steelworks.ops.platform.child.ChildTasks;
+import org.steelworks.ops.transfer.download.DownloadProtocol.Answer;
+import org.steelworks.ops.transfer.download.DownloadProtocol.Block;
+import org.steelworks.ops.transfer.download.DownloadProtocol.Cause;
+import org.steelworks.ops.transfer.download.DownloadProtocol.Open;
+import org.steelworks.ops.transfer.download.DownloadProtocol.Pending;
+import org.steelworks.ops.transfer.download.DownloadProtocol.Read;
+import org.steelworks.ops.transfer.download.DownloadProtocol.Refused;
+
+/** Opens and reads archives on threads of its own, so that slow disks do not delay the job scheduler. */
+final class Downloads {
+    private static final Logger LOG = LoggerFactory.getLogger(Downloads.class);
+    private static final long ANSWER_WITHIN_S = 3;
+    private static final long UNCLAIMED_S = 30;
+    private static final Pending PREPARING = new Pending("the cluster is preparing the download");
+    private static final Pending BUSY =
+            new Pending("the cluster is busy with " + OpenArchives.MOST + " other downloads");
+    private static final Refused CHANGED = new Refused(
+            Cause.CHANGED, "the job's files have changed since the download started", "Start the download again");
+
+    /** Identifies a request when it is repeated. */
+    private record Key(JobId job, long changedMs, String name, DType dtype, String version) {}
+
+    private final Map<Key, CompletableFuture<Answer>> opening = new ConcurrentHashMap<>();
+    private final OpenArchives archives = new OpenArchives(System::nanoTime);
+    private final DamagedCheckpoints damaged = new DamagedCheckpoints();
+    private final ExecutorService openers = threads(OpenArchives.MOST, "download-open");
+    private final ExecutorService readers = threads(4, "download-read");
+
+    private final ChildTasks tasks;
+
+    Downloads(ChildTasks tasks) {
+        this.tasks = tasks;
+    }
+
+    private static ExecutorService threads(int count, String name) {
+        return Executors.newFixedThreadPool(count, Daemons.named(name));
+    }
+
+    /** Answers within seconds. Work that takes longer continues, and a repeated request gets its result. */
+    CompletableFuture<Answer> open(Open request) {
+        Archive resumed = archives.use(request.job().id(), request.version());
+        if (resumed != null) {
+            return CompletableFuture.completedFuture(resumed.facts());
+        }
+        Key key = new Key(
+                request.job().id(), request.job().changedMs(), request.name(), request.dtype(), request.version());
+        CompletableFuture<Answer> work = opening.get(key);
+        if (work == null && opening.size() >= OpenArchives.MOST) {
+            return CompletableFuture.completedFuture(BUSY);
+        }
+        return claim(key, work == null ? start(key, request) : work);
+    }
+
+    private CompletableFuture<Answer> start(Key key, Open request) {
+        CompletableFuture<Answer> work = CompletableFuture.supplyAsync(() -> answer(() -> build(request)), openers);
+        opening.put(key, work);
+        var unused = work.whenCompleteAsync(
+                (answer, failure) -> opening.remove(key, work),
+                CompletableFuture.delayedExecutor(UNCLAIMED_S, TimeUnit.SECONDS));
+        return work;
+    }
+
+    private CompletableFuture<Answer> claim(Key key, CompletableFuture<Answer> work) {
+        return work.copy()
+                .completeOnTimeout(PREPARING, ANSWER_WITHIN_S, TimeUnit.SECONDS)
+                .whenComplete((answer, failure) -> {
+                    if (!PREPARING.equals(answer)) {
+                        opening.remove(key, work);
+                    }
+                });
+    }
+
+    private Answer build(Open request) throws IOException {
+        JobOwner owner = request.job().owner();
+        Archive archive = new ChildArchive(
+                tasks,
+                request.job(),
+                new ModelFiles(request.name(), request.dtype(), damaged.faults(), owner != null && owner.confined()));
+        if (request.version() != null
+                && !request.version().equals(archive.facts().version())) {
+            archive.close();
+            return CHANGED;
+        }
+        return archives.add(request.job().id(), archive) ? archive.facts() : BUSY;
+    }
+
+    CompletableFuture<Answer> read(Read request) {
+        return CompletableFuture.supplyAsync(
+                () -> {
+                    Archive archive = archives.use(request.version());
+                    if (archive == null) {
+                        return PREPARING;
+                    }
+                    Answer answer = answer(() -> {
+                        byte[] bytes = archive.block(request.offset());
+                        return new Block(
+                                bytes, Digest128.of(ByteBuffer.wrap(bytes)).hex());
+                    });
+                    if (answer instanceof Refused) {
+                        archives.remove(request.version());
+                    }
+                    return answer;
+                },
+                readers);
+    }
+
+    private Answer answer(Callable<Answer> work) {
+        try {
+            return work.call();
+        } catch (DamagedCheckpoints.Damage e) {
+            return damaged.record(e);
+        } catch (DownloadRefusal e) {
+            return e.answer();
+        } catch (Exception e) {
+            // a parser's message quotes the file
+            String why = e instanceof JsonProcessingException ? "a file is malformed" : e.getMessage();
+            LOG.warn("a download failed: {}: {}", e.getClass().getSimpleName(), why);
+            return new Refused(
+                    Cause.UNREADABLE,
+                    "the job's files cannot be read: " + why,
+                    "Ask an administrator to check the job's folder");
+        }
+    }
+
+    void expire() {
+        readers.execute(archives::expire);
+    }
+
+    void close() {
+        readers.execute(archives::close);
+        readers.shutdown();
+        openers.shutdown();
+    }
+}

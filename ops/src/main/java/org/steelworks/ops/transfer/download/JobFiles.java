@@ -1,0 +1,127 @@
+package org.steelworks.ops.transfer.download;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import org.steelworks.checkpoint.huggingface.ExportFile;
+import org.steelworks.checkpoint.store.DirectoryStore;
+import org.steelworks.checkpoint.store.Store;
+import org.steelworks.core.job.JobView;
+import org.steelworks.core.spec.RunKind;
+import org.steelworks.data.clean.flow.PrepareReport;
+import org.steelworks.data.clean.flow.ReportFile;
+import org.steelworks.ops.transfer.download.DownloadProtocol.Cause;
+
+/**
+ * Chooses the files of a job's download. It takes only files that a job of that kind writes, never a whole folder: a job's
+ * folder may have held other files before the job. Blocks on the disk.
+ */
+final class JobFiles {
+    private static final String REPORT = "report.json";
+
+    private final Contents contents = new Contents();
+    private final ModelFiles models;
+
+    private JobFiles(ModelFiles models) {
+        this.models = models;
+    }
+
+    /** The files, in a folder that is named after the job. The caller closes them. */
+    static Contents of(JobView job, ModelFiles models) throws IOException {
+        if (!job.trains() && !job.state().ended()) {
+            throw nothing(job);
+        }
+        JobFiles files = new JobFiles(models);
+        try {
+            files.add(RunKind.ofJob(job.kind()), job.id().value(), new JobFolder(Path.of(job.dir())));
+            if (files.contents.files().isEmpty()) {
+                throw nothing(job);
+            }
+            return files.contents;
+        } catch (IOException | RuntimeException e) {
+            try (Contents opened = files.contents) {
+                throw e;
+            }
+        }
+    }
+
+    private static DownloadRefusal nothing(JobView job) {
+        String what = "job " + job.id() + " has no " + (job.trains() ? "checkpoint" : "results");
+        String state = job.state().name().toLowerCase(Locale.ROOT);
+        return job.state().ended()
+                ? new DownloadRefusal(
+                        Cause.NOTHING_YET,
+                        what + " in " + job.dir() + "; its state is " + state,
+                        "Run steel logs " + job.id() + " to see how it ended")
+                : new DownloadRefusal(
+                        Cause.NOTHING_YET,
+                        what + " yet; its state is " + state,
+                        "Try again later, or use steel download --wait to wait until the job ends");
+    }
+
+    private void add(RunKind kind, String into, JobFolder folder) throws IOException {
+        switch (kind) {
+            case PRETRAIN, SFT, DPO, GRPO -> models.addTo(contents, into, folder);
+            case PREPARE -> addDocuments(into, folder);
+            case EVAL -> addScores(into, folder);
+            case VERIFY -> {
+                Path verdicts = folder.resolve("verification.json");
+                if (Files.exists(verdicts)) {
+                    addFile(into, folder.root(), verdicts);
+                }
+            }
+            case PIPELINE -> addStages(into, folder);
+        }
+    }
+
+    /** The report is written last, and lists the other files. */
+    private void addDocuments(String into, JobFolder folder) throws IOException {
+        JobFolder out = new JobFolder(folder.configured("/prepare/out", ""));
+        Path file = out.resolve(REPORT);
+        Optional<PrepareReport> report = ReportFile.read(out.root());
+        if (report.isPresent()) {
+            for (PrepareReport.Output output : report.get().outputs()) {
+                addFile(into, out.root(), out.resolve(output.file()));
+            }
+            addFile(into, out.root(), file);
+        }
+    }
+
+    private void addScores(String into, JobFolder folder) throws IOException {
+        Path results = folder.resolve("results");
+        for (Path file : folder.files(results, 2)) {
+            if (file.getFileName().toString().matches("results_.*\\.json|samples_.*\\.jsonl")) {
+                addFile(into, results, file);
+            }
+        }
+    }
+
+    /** Each stage has a folder such as {@code 2-sft}. */
+    private void addStages(String into, JobFolder folder) throws IOException {
+        for (String name : JobFolder.names(folder.root())) {
+            for (RunKind kind : List.of(RunKind.values())) {
+                if (name.matches("[0-9]+-" + kind.key())) {
+                    int before = contents.files().size();
+                    add(kind, into + "/" + name, new JobFolder(folder.resolve(name)));
+                    if (contents.files().size() == before) {
+                        contents.note(into + "/" + name + ": this stage has no results");
+                    }
+                }
+            }
+        }
+    }
+
+    private void addFile(String into, Path base, Path file) throws IOException {
+        if (!Files.isRegularFile(file, LinkOption.NOFOLLOW_LINKS)) {
+            throw new IOException(file + " is missing or is not a regular file");
+        }
+        String name = base.relativize(file).toString();
+        long modified = Files.getLastModifiedTime(file).toMillis();
+        Store.Input input = contents.hold(new DirectoryStore(base).open(name));
+        contents.add(into, new ExportFile(name, input.size(), input::read), Long.toString(modified));
+    }
+}

@@ -1,0 +1,130 @@
+package org.steelworks.ops.transfer.download;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.steelworks.checkpoint.catalog.CheckpointFolder;
+import org.steelworks.checkpoint.catalog.CheckpointLocation;
+import org.steelworks.checkpoint.format.FormatException;
+import org.steelworks.checkpoint.format.StatePart;
+import org.steelworks.checkpoint.huggingface.ExportFile;
+import org.steelworks.checkpoint.huggingface.ModelExport;
+import org.steelworks.checkpoint.huggingface.ModelLicence;
+import org.steelworks.checkpoint.huggingface.ModelUsage;
+import org.steelworks.checkpoint.huggingface.WeightSource;
+import org.steelworks.checkpoint.ledger.StepLedgerFile;
+import org.steelworks.core.digest.Digest128;
+import org.steelworks.core.tensor.DType;
+import org.steelworks.eval.inference.ModelFolder;
+import org.steelworks.eval.inference.TrainedPrompt;
+import org.steelworks.ops.remote.hub.RecordedModels;
+import org.steelworks.ops.run.export.ExportDetails;
+import org.steelworks.ops.run.files.RunLicence;
+import org.steelworks.ops.run.files.RunTokenizer;
+
+/**
+ * The export of a run's newest checkpoint.
+ *
+ * @param title of the model card
+ * @param damaged see {@link DamagedCheckpoints#faults}
+ * @param confined whether a lost base model is fetched without the node's hub token
+ */
+record ModelFiles(String title, DType dtype, Map<String, String> damaged, boolean confined) {
+    /** Adds the export under the folder {@code into}; adds nothing where the run has no checkpoint. */
+    void addTo(Contents contents, String into, JobFolder run) throws IOException {
+        Path checkpoints = run.configured("/checkpoint/dir", CheckpointLocation.FOLDER);
+        run.resolve(StepLedgerFile.FILE);
+        // given the run's folder, the search also skips checkpoints that a later chapter superseded
+        Path searched = checkpoints.equals(run.resolve(CheckpointLocation.FOLDER)) ? run.root() : checkpoints;
+        while (Files.isDirectory(checkpoints)) {
+            run.files(checkpoints, 2);
+            List<String> before = JobFolder.names(checkpoints);
+            CheckpointLocation.Found found = null;
+            ModelFolder model;
+            try {
+                found = CheckpointLocation.newest(searched, checkpoint -> damaged.get(identity(checkpoint)));
+                new RecordedModels(confined).fetch(RecordedModels.missingBase(searched), note -> {});
+                model = contents.hold(ModelFolder.checking(found));
+            } catch (NoSuchFileException | FormatException e) {
+                if (!before.equals(JobFolder.names(checkpoints))) {
+                    // the run replaced its checkpoint during the search
+                    continue;
+                }
+                // with a checkpoint, the missing file is another one, such as the base of an adapter
+                if (e instanceof FormatException || found != null) {
+                    throw e;
+                }
+                return;
+            }
+            add(contents, into, run, model, found.checkpoint());
+            return;
+        }
+    }
+
+    private void add(Contents contents, String into, JobFolder run, ModelFolder model, CheckpointFolder checkpoint)
+            throws IOException {
+        model.notes().forEach(note -> contents.note(into + ": " + note));
+        contents.note(
+                into + ": the model of step " + checkpoint.manifest().facts().step());
+        Path tokenizer = run.resolve(RunTokenizer.FOLDER);
+        run.files(tokenizer, 1);
+        ModelUsage usage = ModelUsage.PRETRAINED;
+        if (ExportDetails.hasTokenizer(tokenizer)) {
+            model.checkTokenizer(tokenizer);
+            usage = usage(contents, into, run, tokenizer);
+        } else {
+            contents.note(into + ": the model has no tokenizer, because the job's folder has none");
+            tokenizer = null;
+        }
+        run.files(run.resolve(RunLicence.FOLDER), 1);
+        ModelLicence licence = RunLicence.insideRun(run.root(), model.spec()).orElseGet(() -> {
+            contents.note(into + ": " + ExportDetails.UNKNOWN_LICENCE);
+            return ModelLicence.NONE;
+        });
+        ModelExport.Settings settings = new ModelExport.Settings(
+                dtype,
+                ModelExport.DEFAULT_SHARD_BYTES,
+                tokenizer,
+                ExportDetails.card(title, licence, model, run.root(), List.of(run.root())));
+        String identity = identity(checkpoint);
+        WeightSource weights = (parameter, first, out) -> {
+            try {
+                model.source().read(parameter, first, out);
+            } catch (FormatException e) {
+                throw new DamagedCheckpoints.Damage(identity, e);
+            }
+        };
+        for (ExportFile file : new ModelExport(settings, usage).files(model.spec(), weights)) {
+            contents.add(into, file, file.name().endsWith(".safetensors") ? identity : digest(file));
+        }
+    }
+
+    private static ModelUsage usage(Contents contents, String into, JobFolder run, Path tokenizer) throws IOException {
+        boolean recorded = Files.exists(run.resolve("examples/prompt.json"));
+        run.resolve("examples/rows.json");
+        Optional<TrainedPrompt> prompt = TrainedPrompt.insideRun(tokenizer);
+        if (prompt.isPresent() && !recorded) {
+            contents.note(into + ": generation_config.json has default settings, because an earlier version of"
+                    + " Steelworks did not copy those of the starting model into the job's folder");
+        }
+        return prompt.isEmpty() ? ModelUsage.PRETRAINED : prompt.get().usage(tokenizer);
+    }
+
+    private static String identity(CheckpointFolder checkpoint) {
+        return checkpoint.name() + " "
+                + Digest128.combine(checkpoint.manifest().buckets().stream()
+                        .map(bucket -> bucket.checksum(StatePart.WEIGHTS))
+                        .toList());
+    }
+
+    private static String digest(ExportFile file) throws IOException {
+        ByteBuffer bytes = ByteBuffer.allocate(Math.toIntExact(file.size()));
+        file.content().read(0, bytes);
+        return Digest128.of(bytes.flip()).hex();
+    }
+}

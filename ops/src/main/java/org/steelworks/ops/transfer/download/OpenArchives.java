@@ -1,0 +1,115 @@
+package org.steelworks.ops.transfer.download;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.LongSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.steelworks.core.id.JobId;
+
+/**
+ * The archives that are being downloaded, by version. An archive stays open for a while after its last use, so that a broken
+ * transfer can resume even if the run has deleted the checkpoint since. Thread-safe.
+ */
+final class OpenArchives {
+    static final int MOST = 8;
+    static final Duration KEPT = Duration.ofMinutes(5);
+    /** An archive that was unused for so long gives way to a new one. */
+    static final Duration IDLE = Duration.ofSeconds(10);
+
+    private static final Logger LOG = LoggerFactory.getLogger(OpenArchives.class);
+
+    private record Held(JobId job, Archive archive, long usedNs) {}
+
+    /** The least recently used comes first. */
+    private final Map<String, Held> open = new LinkedHashMap<>();
+
+    private final LongSupplier nanoTime;
+    private boolean closed;
+
+    OpenArchives(LongSupplier nanoTime) {
+        this.nanoTime = nanoTime;
+    }
+
+    /** Takes over an archive. Returns false, and closes it, where too many others are in use. */
+    boolean add(JobId job, Archive archive) {
+        String version = archive.facts().version();
+        if (use(version) == null && isFull()) {
+            closeUnused(IDLE, 1);
+        }
+        synchronized (this) {
+            if (!open.containsKey(version) && !isFull()) {
+                open.put(version, new Held(job, archive, nanoTime.getAsLong()));
+                return true;
+            }
+        }
+        close(archive);
+        return use(version) != null;
+    }
+
+    private synchronized boolean isFull() {
+        return closed || open.size() >= MOST;
+    }
+
+    /** Null where that version is not open. */
+    synchronized Archive use(String version) {
+        Held held = open.remove(version);
+        if (held == null) {
+            return null;
+        }
+        open.put(version, new Held(held.job(), held.archive(), nanoTime.getAsLong()));
+        return held.archive();
+    }
+
+    /** Null where that version is not open, or belongs to another job. */
+    synchronized Archive use(JobId job, String version) {
+        Held held = open.get(version);
+        return held != null && held.job().equals(job) ? use(version) : null;
+    }
+
+    void remove(String version) {
+        Held held;
+        synchronized (this) {
+            held = open.remove(version);
+        }
+        if (held != null) {
+            close(held.archive());
+        }
+    }
+
+    /** Closes the archives that nobody has resumed in time. */
+    void expire() {
+        closeUnused(KEPT, MOST);
+    }
+
+    void close() {
+        synchronized (this) {
+            closed = true;
+        }
+        closeUnused(Duration.ZERO, MOST);
+    }
+
+    private void closeUnused(Duration unused, int most) {
+        List<String> versions = new ArrayList<>();
+        synchronized (this) {
+            open.forEach((version, held) -> {
+                if (versions.size() < most && nanoTime.getAsLong() - held.usedNs() >= unused.toNanos()) {
+                    versions.add(version);
+                }
+            });
+        }
+        versions.forEach(this::remove);
+    }
+
+    private static void close(Archive archive) {
+        try {
+            archive.close();
+        } catch (IOException e) {
+            LOG.warn("the files of a download cannot be closed: {}", e.toString());
+        }
+    }
+}

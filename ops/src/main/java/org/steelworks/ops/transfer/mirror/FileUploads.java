@@ -1,0 +1,163 @@
+package org.steelworks.ops.transfer.mirror;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.steelworks.checkpoint.catalog.CheckpointFolder;
+import org.steelworks.checkpoint.catalog.CheckpointPublisher;
+import org.steelworks.checkpoint.format.Manifest;
+import org.steelworks.core.digest.Sha256;
+import org.steelworks.core.io.Disk;
+import org.steelworks.core.s3.S3Url;
+import org.steelworks.ops.transfer.mirror.MirrorIndex.Block;
+import org.steelworks.ops.transfer.mirror.MirrorIndex.StoredCheckpoint;
+import org.steelworks.ops.transfer.mirror.MirrorIndex.StoredFile;
+
+/** Uploads what differs from an index into the folder of its next revision. Symbolic links are refused. */
+final class FileUploads {
+    static final int BLOCK_BYTES = 1 << 20;
+
+    private final MirrorStore store;
+    private final Path dir;
+    private final long revision;
+    private final Map<String, StoredFile> stored = new HashMap<>();
+
+    /** @param lost files to upload even if they are unchanged */
+    FileUploads(MirrorStore store, Path dir, MirrorIndex index, Set<String> lost) {
+        this.store = store;
+        this.dir = dir;
+        this.revision = index.revision() + 1;
+        index.files().forEach(file -> stored.put(file.name(), file));
+        stored.keySet().removeAll(lost);
+    }
+
+    /** @param logs see {@link LogFiles#lengths} */
+    List<StoredFile> files(Map<String, Long> logs) throws IOException {
+        List<StoredFile> files = new ArrayList<>();
+        for (Map.Entry<String, Long> log : logs.entrySet()) {
+            try (FileChannel file = open(dir.resolve(log.getKey()))) {
+                files.add(inBlocks(log.getKey(), file, log.getValue()));
+            }
+        }
+        for (String name : MirrorNames.RECORDS) {
+            if (Files.exists(dir.resolve(name))) {
+                try (FileChannel file = open(dir.resolve(name))) {
+                    files.add(inBlocks(name, file, file.size()));
+                }
+            }
+        }
+        Map<S3Url, Path> uploads = new HashMap<>();
+        for (String folder : MirrorNames.FOLDERS) {
+            addTree(dir.resolve(folder), files, uploads);
+        }
+        store.storage().uploadAll(uploads, bytes -> {});
+        return files;
+    }
+
+    /**
+     * A log is compared from its end until a block is unchanged. The last stored block does not end the search, because a late validation
+     * result is written into what was the last line.
+     */
+    private StoredFile inBlocks(String name, FileChannel file, long length) throws IOException {
+        List<Block> before = stored.containsKey(name) ? stored.get(name).blocks() : List.of();
+        Block[] blocks = new Block[Math.toIntExact((length + BLOCK_BYTES - 1) / BLOCK_BYTES)];
+        boolean restUnchanged = false;
+        for (int i = blocks.length - 1; i >= 0; i--) {
+            if (restUnchanged) {
+                blocks[i] = before.get(i);
+                continue;
+            }
+            long from = (long) i * BLOCK_BYTES;
+            ByteBuffer bytes = ByteBuffer.allocate((int) Math.min(BLOCK_BYTES, length - from));
+            if (!Disk.read(file, bytes, from)) {
+                throw new IOException(dir.resolve(name) + " became shorter while it was read");
+            }
+            String sha256 = HexFormat.of().formatHex(Sha256.digest().digest(bytes.array()));
+            if (i < before.size() && sha256.equals(before.get(i).sha256())) {
+                blocks[i] = before.get(i);
+                restUnchanged = MirrorNames.LOGS.contains(name) && i < before.size() - 1;
+            } else {
+                store.storage().put(store.url().resolve(StoredFile.key(name, revision, i)), bytes.array());
+                blocks[i] = new Block(revision, bytes.capacity(), sha256);
+            }
+        }
+        return new StoredFile(name, 0, List.of(blocks));
+    }
+
+    private void addTree(Path path, List<StoredFile> files, Map<S3Url, Path> uploads) throws IOException {
+        if (Files.isDirectory(path, LinkOption.NOFOLLOW_LINKS)) {
+            for (Path entry : Disk.list(path)) {
+                addTree(entry, files, uploads);
+            }
+        } else if (Files.exists(path)) {
+            files.add(whole(regular(path), uploads));
+        }
+    }
+
+    private StoredFile whole(Path file, Map<S3Url, Path> uploads) throws IOException {
+        String name = dir.relativize(file).toString();
+        if (!MirrorNames.isAllowed(name)) {
+            throw new IOException(file + " has a name that a mirror cannot hold: rename or delete it");
+        }
+        long modifiedMs = Files.getLastModifiedTime(file).toMillis();
+        StoredFile before = stored.get(name);
+        if (before != null && before.modifiedMs() == modifiedMs && before.bytes() == Files.size(file)) {
+            return before;
+        }
+        String sha256 = sha256(file);
+        if (before != null
+                && before.blocks().stream().map(Block::sha256).toList().equals(List.of(sha256))) {
+            return new StoredFile(name, modifiedMs, before.blocks());
+        }
+        uploads.put(store.url().resolve(StoredFile.key(name, revision, 0)), file);
+        return new StoredFile(name, modifiedMs, List.of(new Block(revision, Files.size(file), sha256)));
+    }
+
+    /** The manifest comes last, so that the folder is a valid checkpoint for other tools too. */
+    StoredCheckpoint checkpoint(long step, Path place, CheckpointFolder checkpoint) throws IOException {
+        Path manifest = place.resolve(Manifest.FILE);
+        StoredCheckpoint entry = new StoredCheckpoint(
+                step,
+                Files.exists(place.resolve(CheckpointPublisher.TIMED)),
+                revision,
+                checkpoint.bytes() + Files.size(manifest),
+                sha256(manifest));
+        S3Url folder = store.url().resolve(entry.key());
+        Map<S3Url, Path> parts = new HashMap<>();
+        for (String name : checkpoint.manifest().files().keySet()) {
+            parts.put(folder.resolve(name), regular(place.resolve(name)));
+        }
+        store.storage().uploadAll(parts, bytes -> {});
+        store.storage().upload(manifest, folder.resolve(Manifest.FILE));
+        return entry;
+    }
+
+    static String sha256(Path path) throws IOException {
+        try (FileChannel file = open(path)) {
+            return Sha256.of(file, bytes -> {});
+        }
+    }
+
+    private static FileChannel open(Path file) throws IOException {
+        return FileChannel.open(regular(file), LinkOption.NOFOLLOW_LINKS);
+    }
+
+    private static Path regular(Path file) throws IOException {
+        if (!Files.readAttributes(file, BasicFileAttributes.class, LinkOption.NOFOLLOW_LINKS)
+                .isRegularFile()) {
+            throw new IOException(
+                    file + " is a symbolic link or a special file, which is never mirrored: replace it with a copy");
+        }
+        return file;
+    }
+}

@@ -1,0 +1,122 @@
+package org.steelworks.ops.transfer.mirror;
+
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.steelworks.core.io.Daemons;
+import org.steelworks.core.s3.S3Url;
+import org.steelworks.ops.remote.s3.S3Object;
+
+/**
+ * An object that a writer keeps changing. It stops a second run from taking the mirror of a live one by mistake. The mirror's integrity
+ * does not depend on it, and no clocks are compared.
+ */
+final class Heartbeat implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(Heartbeat.class);
+    private static final int MISSED_BEATS = 4;
+
+    private final MirrorStore store;
+    private final S3Url key;
+    private final Duration every;
+    private final ScheduledExecutorService thread =
+            Executors.newSingleThreadScheduledExecutor(Daemons.named("steel-mirror-heartbeat"));
+    private boolean started;
+
+    Heartbeat(MirrorStore store, MirrorIndex.Writer writer, Duration every) {
+        this.store = store;
+        this.key = store.url().resolve("heartbeat-" + writer.id());
+        this.every = every;
+    }
+
+    void start() throws IOException {
+        if (!started) {
+            beat();
+            started = true;
+            var unused = thread.scheduleWithFixedDelay(
+                    this::beatAgain, every.toMillis(), every.toMillis(), TimeUnit.MILLISECONDS);
+        }
+    }
+
+    private void beat() throws IOException {
+        store.storage().put(key, UUID.randomUUID().toString().getBytes(StandardCharsets.UTF_8));
+    }
+
+    private void beatAgain() {
+        try {
+            beat();
+        } catch (IOException e) {
+            // the next update of the mirror raises the alert
+            LOG.debug("{} cannot be written", key, e);
+        }
+    }
+
+    /** Watches the heartbeat of another writer. */
+    private boolean isAlive() throws IOException {
+        Optional<String> first = etag();
+        for (int beat = 0; first.isPresent() && beat < MISSED_BEATS; beat++) {
+            if (!etagAfterNextBeat().equals(first)) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private Optional<String> etagAfterNextBeat() throws IOException {
+        try {
+            return thread.schedule(this::etag, every.toMillis(), TimeUnit.MILLISECONDS)
+                    .get();
+        } catch (InterruptedException e) {
+            throw interrupted();
+        } catch (ExecutionException e) {
+            throw new IOException(e.getCause().getMessage(), e);
+        }
+    }
+
+    private Optional<String> etag() throws IOException {
+        return store.storage().head(key).map(S3Object::etag);
+    }
+
+    /** Stops beating and deletes the object, so that the next writer does not wait. */
+    void remove() throws IOException {
+        thread.shutdown();
+        try {
+            thread.awaitTermination(every.toMillis(), TimeUnit.MILLISECONDS);
+        } catch (InterruptedException e) {
+            throw interrupted();
+        }
+        store.storage().delete(List.of(key));
+    }
+
+    private InterruptedIOException interrupted() {
+        Thread.currentThread().interrupt();
+        return new InterruptedIOException("waiting for " + key + " was interrupted");
+    }
+
+    /** Refuses a mirror whose writer is alive. */
+    static void requireIdle(MirrorStore store, MirrorIndex.Writer writer, Duration every) throws IOException {
+        try (Heartbeat other = new Heartbeat(store, writer, every)) {
+            if (other.isAlive()) {
+                throw new MirrorConflict(
+                        store.url(),
+                        "is in use by the run in " + writer.place()
+                                + ", which is still running. Two runs cannot share a mirror: stop that run, or give this run another mirror");
+            }
+            other.remove();
+        }
+    }
+
+    @Override
+    public void close() {
+        thread.shutdownNow();
+    }
+}

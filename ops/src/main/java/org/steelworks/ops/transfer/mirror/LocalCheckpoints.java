@@ -1,0 +1,128 @@
+package org.steelworks.ops.transfer.mirror;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.nio.file.attribute.FileTime;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.steelworks.checkpoint.catalog.CheckpointCatalog;
+import org.steelworks.checkpoint.catalog.CheckpointFolder;
+import org.steelworks.checkpoint.format.CheckpointFacts;
+import org.steelworks.checkpoint.format.FormatException;
+import org.steelworks.checkpoint.format.Manifest;
+import org.steelworks.checkpoint.store.DirectoryStore;
+import org.steelworks.core.io.Disk;
+
+/** The checkpoints of a run that may publish and delete them at any time. For one thread. */
+final class LocalCheckpoints {
+    private static final Logger LOG = LoggerFactory.getLogger(LocalCheckpoints.class);
+    private static final Pattern PUBLISHED = Pattern.compile("step-([0-9]{8})");
+
+    private record Stamp(long step, Object file, FileTime modified) {}
+
+    private final Path folder;
+    private final Path held;
+    private final Map<Stamp, String> digests = new HashMap<>();
+    private final Map<Stamp, String> faults = new HashMap<>();
+
+    /** Deletes the links that an earlier writer has left. */
+    LocalCheckpoints(Path folder) throws IOException {
+        this.folder = folder;
+        this.held = folder.resolve("mirror-" + UUID.randomUUID() + ".tmp");
+        for (Path left :
+                Disk.list(folder, path -> path.getFileName().toString().matches("mirror-[0-9a-f-]{36}\\.tmp"))) {
+            Disk.delete(left);
+        }
+    }
+
+    /** The digests of the manifests by step, without checkpoints that are known to be damaged. Each manifest is read only once. */
+    NavigableMap<Long, String> list() throws IOException {
+        NavigableMap<Long, String> found = new TreeMap<>();
+        Set<Stamp> present = new HashSet<>();
+        for (Path checkpoint : Disk.list(folder, path -> Files.isDirectory(path, LinkOption.NOFOLLOW_LINKS))) {
+            Matcher name = PUBLISHED.matcher(checkpoint.getFileName().toString());
+            if (!name.matches()) {
+                continue;
+            }
+            try {
+                Path manifest = checkpoint.resolve(Manifest.FILE);
+                BasicFileAttributes facts = Files.readAttributes(manifest, BasicFileAttributes.class);
+                Stamp stamp = new Stamp(Long.parseLong(name.group(1)), facts.fileKey(), facts.lastModifiedTime());
+                if (!digests.containsKey(stamp)) {
+                    digests.put(stamp, FileUploads.sha256(manifest));
+                }
+                present.add(stamp);
+                if (!faults.containsKey(stamp)) {
+                    found.put(stamp.step(), digests.get(stamp));
+                }
+            } catch (NoSuchFileException deleted) {
+                LOG.debug("{} was deleted while it was listed", checkpoint, deleted);
+            }
+        }
+        digests.keySet().retainAll(present);
+        faults.keySet().retainAll(present);
+        return found;
+    }
+
+    boolean isSetAside(long step) {
+        return Files.exists(folder.resolve(CheckpointFacts.folder(step) + CheckpointCatalog.DOUBTFUL));
+    }
+
+    /** Keeps retention from deleting one checkpoint until {@link #release}, with hard links. Returns where to read it. */
+    Path hold(long step) throws IOException {
+        Path checkpoint = folder.resolve(CheckpointFacts.folder(step));
+        release();
+        try {
+            Files.createDirectory(held);
+            for (Path file : Disk.list(checkpoint)) {
+                Files.createLink(held.resolve(file.getFileName()), file);
+            }
+            return held;
+        } catch (IOException | UnsupportedOperationException e) {
+            // the upload fails if the checkpoint is deleted before it ends
+            LOG.debug("{} cannot be linked", checkpoint, e);
+            return checkpoint;
+        }
+    }
+
+    void release() throws IOException {
+        Disk.delete(held);
+    }
+
+    /** Reads a checkpoint in full, because a damaged one must not replace an intact one in the mirror. Empty if it is damaged. */
+    Optional<CheckpointFolder> verified(long step, Path place) throws IOException {
+        try {
+            CheckpointFolder checkpoint = CheckpointFolder.open(new DirectoryStore(place), "");
+            checkpoint.verify();
+            return Optional.of(checkpoint);
+        } catch (FormatException e) {
+            String fault = "the checkpoint of step " + step + " in " + folder + " is damaged and is not mirrored: "
+                    + e.getMessage();
+            LOG.warn("{}", fault);
+            digests.keySet().stream().filter(stamp -> stamp.step() == step).forEach(stamp -> faults.put(stamp, fault));
+            return Optional.empty();
+        }
+    }
+
+    /** What is wrong with a checkpoint after a step, if {@link #verified} has refused one. */
+    Optional<String> faultAfter(long step) {
+        return faults.keySet().stream()
+                .filter(stamp -> stamp.step() > step)
+                .map(faults::get)
+                .findAny();
+    }
+}

@@ -1,0 +1,70 @@
+package org.steelworks.ops.transfer.mirror;
+
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.Channels;
+import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.steelworks.core.io.Disk;
+
+/** Reads the ends of the files to which a run is appending lines. */
+final class LogFiles {
+    private static final Pattern CHAPTER = Pattern.compile("\\{\"chapter\":[0-9]+,\"after_step\":([0-9]{1,18})");
+    private static final int PIECE_BYTES = 4096;
+
+    private LogFiles() {}
+
+    /** The bytes of the whole lines in each of {@link MirrorNames#LOGS} that exists. */
+    static Map<String, Long> lengths(Path dir) throws IOException {
+        Map<String, Long> lengths = new LinkedHashMap<>();
+        for (String name : MirrorNames.LOGS) {
+            if (Files.exists(dir.resolve(name))) {
+                lengths.put(name, wholeLines(dir.resolve(name)));
+            }
+        }
+        return lengths;
+    }
+
+    static long wholeLines(Path log) throws IOException {
+        try (FileChannel file = FileChannel.open(log)) {
+            for (long end = file.size(); end > 0; end -= PIECE_BYTES) {
+                long from = Math.max(0, end - PIECE_BYTES);
+                ByteBuffer piece = ByteBuffer.allocate((int) (end - from));
+                Disk.read(file, piece, from);
+                for (int at = piece.position(); at > 0; at--) {
+                    if (piece.get(at - 1) == '\n') {
+                        return from + at;
+                    }
+                }
+            }
+            return 0;
+        }
+    }
+
+    /** The steps that chapters began after, in a range of whole lines of the ledger. */
+    static List<Long> chapters(Path dir, long from, long to) throws IOException {
+        List<Long> steps = new ArrayList<>();
+        // this charset has one character for each byte
+        try (FileChannel file = FileChannel.open(dir.resolve(MirrorNames.LEDGER));
+                BufferedReader lines =
+                        new BufferedReader(Channels.newReader(file.position(from), StandardCharsets.ISO_8859_1))) {
+            String line;
+            for (long at = from; at < to && (line = lines.readLine()) != null; at += line.length() + 1) {
+                Matcher chapter = CHAPTER.matcher(line);
+                if (chapter.lookingAt()) {
+                    steps.add(Long.parseLong(chapter.group(1)));
+                }
+            }
+        }
+        return steps;
+    }
+}

@@ -1,0 +1,28 @@
+package org.steelworks.ops.transfer.mirror;
+
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Optional;
+import org.steelworks.core.s3.S3Url;
+import org.steelworks.core.spec.CheckpointSpec;
+import org.steelworks.ops.run.files.RunFolder;
+
+/**
+ * A run folder and its mirror.
+ *
+ * @param checkpoints the folder of the run's checkpoints
+ * @param heartbeat the interval of {@link Heartbeat}, and the first pause after a failure
+ */
+public record Mirror(S3Url url, Path dir, Path checkpoints, Duration heartbeat) {
+    private static final Duration HEARTBEAT = Duration.ofSeconds(5);
+
+    public Mirror(S3Url url, Path dir, Path checkpoints) {
+        this(url, dir, checkpoints, HEARTBEAT);
+    }
+
+    /** Empty if the recipe names none. */
+    public static Optional<Mirror> of(Path dir, CheckpointSpec spec) {
+        return Optional.ofNullable(spec.mirror())
+                .map(url -> new Mirror(S3Url.parse(url), dir, RunFolder.checkpoints(dir, spec)));
+    }
+}

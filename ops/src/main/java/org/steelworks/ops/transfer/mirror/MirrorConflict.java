@@ -1,0 +1,13 @@
+package org.steelworks.ops.transfer.mirror;
+
+import java.io.IOException;
+import org.steelworks.core.s3.S3Url;
+
+/** The mirror is not this run's to write. Trying again does not help. */
+public final class MirrorConflict extends IOException {
+    private static final long serialVersionUID = 1L;
+
+    MirrorConflict(S3Url mirror, String why) {
+        super("checkpoint.mirror " + mirror + " " + why);
+    }
+}

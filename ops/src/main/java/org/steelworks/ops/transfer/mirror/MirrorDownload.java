@@ -1,0 +1,147 @@
+package org.steelworks.ops.transfer.mirror;
+
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.FileTime;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.function.Consumer;
+import org.steelworks.checkpoint.catalog.CheckpointFolder;
+import org.steelworks.checkpoint.catalog.CheckpointPublisher;
+import org.steelworks.checkpoint.format.CheckpointFacts;
+import org.steelworks.checkpoint.format.FormatException;
+import org.steelworks.checkpoint.format.Manifest;
+import org.steelworks.checkpoint.format.ManifestText;
+import org.steelworks.checkpoint.store.DirectoryStore;
+import org.steelworks.core.digest.Sha256;
+import org.steelworks.core.io.Disk;
+import org.steelworks.core.reason.Reason;
+import org.steelworks.core.reason.ReasonCode;
+import org.steelworks.ops.platform.machine.ByteSize;
+import org.steelworks.ops.remote.s3.S3Object;
+import org.steelworks.ops.transfer.mirror.MirrorIndex.StoredCheckpoint;
+import org.steelworks.ops.transfer.mirror.MirrorIndex.StoredFile;
+
+/**
+ * Downloads and verifies files and checkpoints of a mirror. It keeps what an interrupted attempt has fetched. Missing or damaged objects
+ * cause a {@link FormatException}.
+ */
+final class MirrorDownload {
+    private static final long REPORT_NS = 1_000_000_000L;
+
+    private final MirrorStore store;
+    private final Map<String, S3Object> objects;
+    private final Consumer<Reason> progress;
+    private long doneBytes;
+    private long reportedNs = System.nanoTime() - REPORT_NS;
+
+    MirrorDownload(MirrorStore store, Consumer<Reason> progress) throws IOException {
+        this.store = store;
+        this.objects = store.objects();
+        this.progress = progress;
+    }
+
+    void file(StoredFile file, Path run) throws IOException {
+        Path target = run.resolve(file.name());
+        if (Files.exists(target)) {
+            return;
+        }
+        Path scratch = Files.createDirectories(run.resolve("blocks-" + Sha256.of(file.name())));
+        Map<Path, S3Object> blocks = new HashMap<>();
+        for (int i = 0; i < file.blocks().size(); i++) {
+            blocks.put(scratch.resolve("block-" + i), object(file.key(i)));
+        }
+        fetch(blocks, scratch);
+        Path whole = Files.write(scratch.resolve("whole"), new byte[0]);
+        for (int i = 0; i < file.blocks().size(); i++) {
+            Path block = scratch.resolve("block-" + i);
+            requireDigest(block, file.blocks().get(i).sha256(), file.key(i));
+            if (i == 0) {
+                Files.move(block, whole, StandardCopyOption.REPLACE_EXISTING);
+            } else {
+                try (OutputStream out = Files.newOutputStream(whole, StandardOpenOption.APPEND)) {
+                    Files.copy(block, out);
+                }
+            }
+        }
+        if (MirrorNames.isInFolder(file.name())) {
+            // spares the next upload from hashing the file
+            Files.setLastModifiedTime(whole, FileTime.fromMillis(file.modifiedMs()));
+        }
+        Disk.sync(whole);
+        Files.createDirectories(target.getParent());
+        Files.move(whole, target, StandardCopyOption.ATOMIC_MOVE);
+        Disk.sync(target.getParent());
+        Disk.delete(scratch);
+    }
+
+    void checkpoint(StoredCheckpoint checkpoint, Path checkpoints) throws IOException {
+        Path folder = Files.createDirectories(checkpoints.resolve(CheckpointFacts.folder(checkpoint.step())));
+        try {
+            Path manifest = folder.resolve(Manifest.FILE);
+            String key = checkpoint.key() + "/" + Manifest.FILE;
+            if (object(key).bytes() > ManifestText.MAX_BYTES) {
+                throw new FormatException(store.url().resolve(key) + " is larger than a manifest may be");
+            }
+            fetch(Map.of(manifest, object(key)), folder);
+            requireDigest(manifest, checkpoint.manifest(), key);
+            Map<Path, S3Object> parts = new HashMap<>();
+            // the parser accepts only plain file names
+            for (String name : ManifestText.parse(Files.readAllBytes(manifest), key)
+                    .files()
+                    .keySet()) {
+                parts.put(folder.resolve(name), object(checkpoint.key() + "/" + name));
+            }
+            fetch(parts, folder);
+            CheckpointFolder.open(new DirectoryStore(folder), "").verify();
+        } catch (FormatException e) {
+            Disk.delete(folder);
+            throw e;
+        }
+        if (checkpoint.timed()) {
+            Files.write(folder.resolve(CheckpointPublisher.TIMED), new byte[0]);
+        }
+        Disk.sync(folder);
+    }
+
+    private S3Object object(String key) {
+        if (!objects.containsKey(key)) {
+            throw new FormatException(store.url().resolve(key) + " is missing");
+        }
+        return objects.get(key);
+    }
+
+    private void requireDigest(Path file, String sha256, String key) throws IOException {
+        if (!FileUploads.sha256(file).equals(sha256)) {
+            Files.delete(file);
+            throw new FormatException(store.url().resolve(key) + " does not match its checksum");
+        }
+    }
+
+    private void fetch(Map<Path, S3Object> files, Path folder) throws IOException {
+        Map<Path, S3Object> missing = new HashMap<>(files);
+        missing.keySet().removeIf(Files::exists);
+        long needed = files.values().stream().mapToLong(S3Object::bytes).sum()
+                - Disk.list(folder).stream()
+                        .mapToLong(file -> file.toFile().length())
+                        .sum();
+        long free = Files.getFileStore(folder).getUsableSpace();
+        if (needed > free) {
+            throw new IOException("restoring " + store.url() + " needs at least " + ByteSize.text(needed) + " more in "
+                    + folder + ", but only " + ByteSize.text(free) + " are free: free some space and try again");
+        }
+        store.storage().downloadAll(missing, this::received);
+    }
+
+    private synchronized void received(long bytes) {
+        doneBytes += bytes;
+        if (System.nanoTime() - reportedNs >= REPORT_NS) {
+            reportedNs = System.nanoTime();
+            progress.accept(ReasonCode.MIRROR_RESTORING.of(store.url(), ByteSize.text(doneBytes)));
+        }
+    }
+}

@@ -1,0 +1,149 @@
+package org.steelworks.ops.transfer.mirror;
+
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.steelworks.checkpoint.catalog.CheckpointLocation;
+import org.steelworks.checkpoint.format.CheckpointFacts;
+
+/**
+ * The content of {@code mirror.json}: who writes the mirror, and which objects make up the run. The constructors refuse what is not
+ * safe to restore.
+ *
+ * @param revision counts the writes of the index
+ * @param chapters the steps that the ledger's chapters began after
+ * @param checkpoints oldest first
+ */
+record MirrorIndex(
+        int format,
+        long revision,
+        Writer writer,
+        List<StoredFile> files,
+        List<Long> chapters,
+        List<StoredCheckpoint> checkpoints) {
+    static final int FORMAT = 1;
+    private static final Pattern REVISION = Pattern.compile("r([0-9]{8,18})/");
+
+    /**
+     * One start of a run.
+     *
+     * @param owner the id in the folder's {@link MirrorMark}
+     * @param id differs for each start
+     * @param fence the fencing number of its scheduler
+     */
+    record Writer(UUID owner, UUID id, long fence, String node, String dir) {
+        Writer {
+            Stream.of(owner, id, node, dir).forEach(Objects::requireNonNull);
+        }
+
+        String place() {
+            return (dir + (node.isEmpty() ? "" : " on node " + node)).replaceAll("\\p{Cc}", "?");
+        }
+    }
+
+    /** One object with a range of a file. */
+    record Block(long revision, long bytes, String sha256) {}
+
+    /** A file in a folder has one block. */
+    record StoredFile(String name, long modifiedMs, List<Block> blocks) {
+        StoredFile {
+            blocks = List.copyOf(blocks);
+            if (!MirrorNames.isAllowed(name)) {
+                throw new IllegalArgumentException("it lists a file that does not belong in a run folder");
+            }
+        }
+
+        static String key(String name, long revision, int block) {
+            return folder(revision) + "/" + name + (block == 0 ? "" : "." + block);
+        }
+
+        String key(int block) {
+            return key(name, blocks.get(block).revision(), block);
+        }
+
+        long bytes() {
+            return blocks.stream().mapToLong(Block::bytes).sum();
+        }
+    }
+
+    /**
+     * A checkpoint, whose own manifest lists its files and their checksums.
+     *
+     * @param bytes of all its files
+     * @param manifest the SHA-256 of that file
+     */
+    record StoredCheckpoint(long step, boolean timed, long revision, long bytes, String manifest) {
+        String key() {
+            return folder(revision) + "/" + CheckpointLocation.FOLDER + "/" + CheckpointFacts.folder(step);
+        }
+    }
+
+    MirrorIndex {
+        Objects.requireNonNull(writer);
+        files = List.copyOf(files);
+        chapters = List.copyOf(chapters);
+        checkpoints = List.copyOf(checkpoints).stream()
+                .sorted(Comparator.comparingLong(StoredCheckpoint::step))
+                .toList();
+    }
+
+    /** What precedes the first index. */
+    static MirrorIndex empty(Writer writer) {
+        return new MirrorIndex(FORMAT, 0, writer, List.of(), List.of(), List.of());
+    }
+
+    static String folder(long revision) {
+        return String.format(Locale.ROOT, "r%08d", revision);
+    }
+
+    /** Empty for a key that no mirror wrote here. */
+    static Optional<Long> revisionOf(String key) {
+        Matcher found = REVISION.matcher(key);
+        return found.lookingAt() ? Optional.of(Long.parseLong(found.group(1))) : Optional.empty();
+    }
+
+    MirrorIndex next(
+            Writer by, List<StoredFile> newFiles, List<Long> newChapters, List<StoredCheckpoint> newCheckpoints) {
+        return new MirrorIndex(FORMAT, revision + 1, by, newFiles, newChapters, newCheckpoints);
+    }
+
+    Optional<StoredFile> file(String name) {
+        return files.stream().filter(file -> file.name().equals(name)).findFirst();
+    }
+
+    long ledgerBytes() {
+        return file(MirrorNames.LEDGER).map(StoredFile::bytes).orElse(0L);
+    }
+
+    /** 0 without a checkpoint. */
+    long newestStep() {
+        return checkpoints.isEmpty()
+                ? 0
+                : checkpoints.get(checkpoints.size() - 1).step();
+    }
+
+    /** The keys of all blocks and checkpoint folders. */
+    Set<String> keys() {
+        Set<String> keys = new HashSet<>();
+        files.forEach(file ->
+                IntStream.range(0, file.blocks().size()).mapToObj(file::key).forEach(keys::add));
+        checkpoints.forEach(checkpoint -> keys.add(checkpoint.key()));
+        return keys;
+    }
+
+    /** The one of {@link #keys} that would list an object. */
+    static String entryOf(String key) {
+        return key.startsWith("/" + CheckpointLocation.FOLDER + "/", key.indexOf('/'))
+                ? key.substring(0, key.lastIndexOf('/'))
+                : key;
+    }
+}

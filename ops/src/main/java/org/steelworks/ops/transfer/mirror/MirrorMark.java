@@ -1,0 +1,52 @@
+package org.steelworks.ops.transfer.mirror;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Objects;
+import java.util.UUID;
+import org.steelworks.checkpoint.store.AtomicPublish;
+import org.steelworks.checkpoint.store.DirectoryStore;
+
+/**
+ * The file by which a mirror knows its run folder, also after the folder has moved or a standby has taken over.
+ *
+ * @param source null unless the folder was restored
+ */
+record MirrorMark(UUID owner, Source source) {
+    static final String FILE = "mirror.owner.json";
+    private static final ObjectMapper JSON = new ObjectMapper();
+
+    /** The state of the mirror that was restored, and its newest intact checkpoint. */
+    record Source(UUID writer, long revision, long step) {}
+
+    MirrorMark {
+        Objects.requireNonNull(owner);
+    }
+
+    static MirrorMark restored(MirrorIndex index, long step) {
+        return new MirrorMark(UUID.randomUUID(), new Source(index.writer().id(), index.revision(), step));
+    }
+
+    /** A folder without the file gets a new id, which the caller may store. */
+    static MirrorMark of(Path dir) throws IOException {
+        Path file = dir.resolve(FILE);
+        try {
+            return Files.exists(file)
+                    ? JSON.readValue(file.toFile(), MirrorMark.class)
+                    : new MirrorMark(UUID.randomUUID(), null);
+        } catch (JsonProcessingException e) {
+            throw new IOException(file + " is damaged: delete it, and give the run a new checkpoint.mirror", e);
+        }
+    }
+
+    void write(Path dir) throws IOException {
+        new AtomicPublish(new DirectoryStore(dir)).file("", FILE, JSON.writeValueAsBytes(this));
+    }
+
+    boolean isRestoredFrom(MirrorIndex index) {
+        return source != null && source.writer().equals(index.writer().id()) && source.revision() == index.revision();
+    }
+}

@@ -1,0 +1,66 @@
+package org.steelworks.ops.transfer.mirror;
+
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.steelworks.checkpoint.huggingface.StartOrigin;
+import org.steelworks.checkpoint.ledger.StepLedgerFile;
+import org.steelworks.core.recipe.KeptInputs;
+import org.steelworks.ops.run.files.RunDataFile;
+import org.steelworks.ops.run.files.RunFolder;
+import org.steelworks.ops.run.files.RunLicence;
+import org.steelworks.ops.run.files.ShardTrust;
+import org.steelworks.ops.run.finetune.TuningRun;
+
+/**
+ * The files of a run folder that are mirrored besides checkpoints. No other name is uploaded or restored, because the folder may also
+ * hold a node's tokens and keys.
+ */
+final class MirrorNames {
+    static final String LEDGER = StepLedgerFile.FILE;
+    private static final String EVENTS = "events.jsonl";
+    private static final String SCORES = "scores.jsonl";
+
+    /** Files that grow by lines. The ledger is measured last, because a resume allows it to be ahead of the metrics. */
+    static final List<String> LOGS = List.of(EVENTS, "metrics.jsonl", LEDGER);
+
+    /** Files that may be replaced at any time. Forks of earlier releases have {@code model.json}. */
+    static final List<String> RECORDS = List.of(
+            RunFolder.RECIPE,
+            RunDataFile.FILE,
+            ShardTrust.FILE,
+            KeptInputs.CONFIG,
+            StartOrigin.FILE,
+            "model.json",
+            SCORES);
+
+    /** Folders that do not change while the run trains. */
+    static final List<String> FOLDERS =
+            List.of(KeptInputs.START, KeptInputs.TOKENIZER, TuningRun.FOLDER, RunLicence.FOLDER);
+
+    private MirrorNames() {}
+
+    /** The ledger comes last. */
+    static List<String> topLevel() {
+        return Stream.of(FOLDERS, RECORDS, LOGS).flatMap(List::stream).toList();
+    }
+
+    static boolean isInFolder(String name) {
+        return name.contains("/");
+    }
+
+    static boolean isAllowed(String name) {
+        if (!isInFolder(name)) {
+            return LOGS.contains(name) || RECORDS.contains(name);
+        }
+        List<String> parts = List.of(name.split("/", -1));
+        return FOLDERS.contains(parts.get(0))
+                && parts.stream().noneMatch(Set.of("", ".", "..")::contains)
+                && name.chars().noneMatch(Character::isISOControl);
+    }
+
+    /** Whether a run can resume without the file. */
+    static boolean isOptional(String name) {
+        return name.equals(EVENTS) || name.equals(SCORES);
+    }
+}

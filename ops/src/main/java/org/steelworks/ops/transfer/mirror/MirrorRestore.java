@@ -1,0 +1,240 @@
+package org.steelworks.ops.transfer.mirror;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.NavigableSet;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import org.steelworks.checkpoint.catalog.CheckpointLocation;
+import org.steelworks.checkpoint.format.CheckpointFacts;
+import org.steelworks.checkpoint.format.FormatException;
+import org.steelworks.core.io.Disk;
+import org.steelworks.core.reason.Reason;
+import org.steelworks.core.reason.ReasonCode;
+import org.steelworks.core.recipe.KeptInputs;
+import org.steelworks.core.recipe.RecipeReader;
+import org.steelworks.ops.remote.s3.S3Failure;
+import org.steelworks.ops.remote.s3.S3Settings;
+import org.steelworks.ops.remote.s3.S3Storage;
+import org.steelworks.ops.run.files.FolderLock;
+import org.steelworks.ops.run.files.RunFolder;
+import org.steelworks.ops.run.files.ShardTrust;
+import org.steelworks.ops.transfer.mirror.MirrorIndex.StoredCheckpoint;
+import org.steelworks.ops.transfer.mirror.MirrorIndex.StoredFile;
+
+/**
+ * Makes a run folder from a mirror. Everything is verified in a temporary folder, and the ledger is moved into place last, so an
+ * interrupted restore leaves no run and may be repeated. The run takes the mirror over only when it starts. Blocks.
+ */
+public final class MirrorRestore implements AutoCloseable {
+    private static final String STAGING = "restore.tmp";
+    /** A run without a reachable mirror starts after so many attempts. */
+    private static final int PROBE_ATTEMPTS = 3;
+
+    /** Follows a restore, and may refuse it by throwing. */
+    public interface Listener {
+        void progress(Reason progress);
+
+        /** The temporary folder has the recipe and nothing large yet. */
+        default void checkRecipe(Path staged) throws IOException {}
+
+        /** The temporary folder has the whole run. */
+        default void checkRun(Path staged) throws IOException {}
+    }
+
+    private final Mirror mirror;
+    private final S3Settings settings;
+    private final MirrorStore store;
+    private final Path staged;
+    private final Path stagedCheckpoints;
+
+    public MirrorRestore(Mirror mirror, S3Settings settings) {
+        this.mirror = mirror;
+        this.settings = settings;
+        this.store = new MirrorStore(S3Storage.open(settings), mirror.url());
+        this.staged = mirror.dir().resolve(STAGING);
+        // a checkpoint.dir elsewhere may be on another file system
+        this.stagedCheckpoints = mirror.checkpoints().startsWith(mirror.dir())
+                ? staged.resolve(CheckpointLocation.FOLDER)
+                : mirror.checkpoints().resolve(STAGING);
+    }
+
+    /** Whether the storage answers. A wrong key, a missing bucket and an unfinished restore without an answer are failures. */
+    public boolean isReachable() throws IOException {
+        try (S3Storage probe = S3Storage.open(settings.withAttempts(Math.min(PROBE_ATTEMPTS, settings.attempts())))) {
+            new MirrorStore(probe, mirror.url()).read();
+            return true;
+        } catch (S3Failure e) {
+            if (e.kind() != S3Failure.Kind.UNREACHABLE || Files.exists(staged)) {
+                throw e;
+            }
+            return false;
+        }
+    }
+
+    /** Refuses a mirror that a new run cannot take. */
+    public void requireUnused() throws IOException {
+        Optional<MirrorIndex> used = index().filter(index -> index.newestStep() > 0);
+        if (used.isPresent()) {
+            throw new MirrorConflict(mirror.url(), OwnerRule.refusal(used.get()));
+        }
+    }
+
+    /** Refuses a mirror whose run is alive. It waits for several heartbeats if that run did not end in order. */
+    public void requireIdle(Listener listener) throws IOException {
+        Optional<MirrorIndex.Writer> writer = index().map(MirrorIndex::writer);
+        if (writer.isPresent()
+                && !writer.get().owner().equals(MirrorMark.of(mirror.dir()).owner())) {
+            listener.progress(ReasonCode.MIRROR_WATCHED.of(mirror.url()));
+            Heartbeat.requireIdle(store, writer.get(), mirror.heartbeat());
+        }
+    }
+
+    private Optional<MirrorIndex> index() throws IOException {
+        return store.read().map(MirrorStore.Version::index);
+    }
+
+    /**
+     * Restores the newest intact checkpoint, those that chapters began with, and those that a damaged shard would roll back to.
+     *
+     * @param all whether to restore the other checkpoints too
+     * @return what was restored and skipped; empty if the mirror has no checkpoint
+     */
+    public Optional<Reason> restore(boolean all, Listener listener) throws IOException {
+        MirrorIndex index = index().orElse(null);
+        if (index == null || index.checkpoints().isEmpty()) {
+            return Optional.empty();
+        }
+        try (FolderLock lock = FolderLock.borrow(Files.createDirectories(mirror.dir()))) {
+            prepare(index);
+            MirrorDownload download = new MirrorDownload(store, listener::progress);
+            List<Reason> skipped = new ArrayList<>();
+            download.file(required(index, RunFolder.RECIPE), staged);
+            if (Files.size(staged.resolve(RunFolder.RECIPE)) > 2L * RecipeReader.MAX_BYTES) {
+                throw new FormatException(RunFolder.RECIPE + " is larger than a recipe may be");
+            }
+            listener.checkRecipe(staged);
+            download.file(required(index, MirrorNames.LEDGER), staged);
+            fetchFiles(index, download, skipped);
+            long step = fetchCheckpoints(index, all, download, skipped);
+            ShardTrust.damageWarning(staged, step).ifPresent(skipped::add);
+            listener.checkRun(staged);
+            install(MirrorMark.restored(index, step));
+            return Optional.of(ReasonCode.MIRROR_RESTORED.of(step, mirror.url()).with(Reason.all(skipped)));
+        } catch (FormatException e) {
+            throw new IOException(
+                    "the run in " + mirror.url() + " cannot be restored, because the mirror is incomplete or damaged: "
+                            + e.getMessage() + ". Restore the objects, or name another mirror",
+                    e);
+        }
+    }
+
+    private static StoredFile required(MirrorIndex index, String name) {
+        return index.file(name).orElseThrow(() -> new FormatException("it has no " + name));
+    }
+
+    /** Deletes what an interrupted restore has moved into place or has fetched of another revision. Other files are never replaced. */
+    private void prepare(MirrorIndex index) throws IOException {
+        boolean wasInstalling = Files.exists(staged.resolve(MirrorNames.LEDGER))
+                && !KeptInputs.hasBegun(mirror.dir())
+                && MirrorMark.of(staged).equals(MirrorMark.of(mirror.dir()));
+        List<Path> targets = new ArrayList<>(
+                MirrorNames.topLevel().stream().map(mirror.dir()::resolve).toList());
+        if (Files.isDirectory(mirror.checkpoints())) {
+            targets.addAll(Disk.list(
+                    mirror.checkpoints(), path -> path.getFileName().toString().startsWith("step-")));
+        }
+        for (Path target : targets) {
+            if (wasInstalling) {
+                Disk.delete(target);
+            } else if (Files.exists(target, LinkOption.NOFOLLOW_LINKS)) {
+                throw new IOException(
+                        target + " is in the way of the run in " + mirror.url() + ": restore it into an empty folder");
+            }
+        }
+        if (!MirrorMark.of(staged).isRestoredFrom(index)) {
+            discard();
+        }
+        Files.createDirectories(stagedCheckpoints);
+        MirrorMark.restored(index, 0).write(Files.createDirectories(staged));
+        // the listener of an earlier attempt may have replaced it
+        Files.deleteIfExists(staged.resolve(RunFolder.RECIPE));
+    }
+
+    private void fetchFiles(MirrorIndex index, MirrorDownload download, List<Reason> skipped) throws IOException {
+        for (StoredFile file : index.files()) {
+            try {
+                download.file(file, staged);
+            } catch (FormatException e) {
+                if (!MirrorNames.isOptional(file.name())) {
+                    throw e;
+                }
+                skipped.add(Reason.plain(file.name() + " was left out: " + e.getMessage()));
+            }
+        }
+    }
+
+    /** Returns the newest intact step. */
+    private long fetchCheckpoints(MirrorIndex index, boolean all, MirrorDownload download, List<Reason> skipped)
+            throws IOException {
+        long newest = 0;
+        NavigableSet<Long> needed = new TreeSet<>(ShardTrust.rollbackSteps(staged));
+        needed.add(Long.MAX_VALUE);
+        for (int i = index.checkpoints().size() - 1; i >= 0; i--) {
+            StoredCheckpoint checkpoint = index.checkpoints().get(i);
+            Set<Long> served = needed.tailSet(checkpoint.step());
+            if (all || !served.isEmpty() || index.chapters().contains(checkpoint.step())) {
+                try {
+                    download.checkpoint(checkpoint, stagedCheckpoints);
+                    served.clear();
+                    newest = Math.max(newest, checkpoint.step());
+                } catch (FormatException e) {
+                    skipped.add(ReasonCode.CHECKPOINT_SKIPPED.of(checkpoint.step(), e.getMessage()));
+                }
+            } else {
+                // an earlier attempt may have fetched a part of it
+                Disk.delete(stagedCheckpoints.resolve(CheckpointFacts.folder(checkpoint.step())));
+            }
+        }
+        if (newest == 0) {
+            throw new FormatException(Reason.all(skipped).english());
+        }
+        return newest;
+    }
+
+    private void install(MirrorMark mark) throws IOException {
+        mark.write(staged);
+        mark.write(mirror.dir());
+        Files.createDirectories(mirror.checkpoints());
+        for (Path checkpoint : Disk.list(stagedCheckpoints)) {
+            move(checkpoint, mirror.checkpoints());
+        }
+        for (String name : MirrorNames.topLevel()) {
+            if (Files.exists(staged.resolve(name))) {
+                move(staged.resolve(name), mirror.dir());
+            }
+        }
+        discard();
+    }
+
+    private static void move(Path from, Path folder) throws IOException {
+        Files.move(from, folder.resolve(from.getFileName()), StandardCopyOption.ATOMIC_MOVE);
+        Disk.sync(folder);
+    }
+
+    private void discard() throws IOException {
+        Disk.delete(stagedCheckpoints);
+        Disk.delete(staged);
+    }
+
+    @Override
+    public void close() {
+        store.storage().close();
+    }
+}

@@ -1,0 +1,124 @@
+package org.steelworks.ops.transfer.mirror;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import java.io.IOException;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import org.steelworks.core.s3.S3Url;
+import org.steelworks.ops.remote.s3.S3Failure;
+import org.steelworks.ops.remote.s3.S3Object;
+import org.steelworks.ops.remote.s3.S3Storage;
+
+/** Reads and replaces the index of one mirror, and deletes what it no longer lists. Blocks on the network. */
+record MirrorStore(S3Storage storage, S3Url url) {
+    static final String INDEX = "mirror.json";
+    /** A million steps take about 50 KB. */
+    private static final int MAX_INDEX_BYTES = 16 << 20;
+
+    private static final ObjectMapper JSON = new ObjectMapper();
+
+    /** @param etag null if the index is not stored yet */
+    record Version(MirrorIndex index, String etag) {}
+
+    /** Empty if no run has used the mirror. */
+    Optional<Version> read() throws IOException {
+        Optional<S3Storage.Content> content = storage.get(url.resolve(INDEX), MAX_INDEX_BYTES);
+        if (content.isPresent()) {
+            return Optional.of(
+                    new Version(parse(content.get().bytes(), url), content.get().etag()));
+        }
+        if (!objects().isEmpty()) {
+            throw new IOException("checkpoint.mirror " + url + " is incomplete: it has files of a run, but no " + INDEX
+                    + ". Restore that object, empty the mirror, or name another one");
+        }
+        return Optional.empty();
+    }
+
+    static MirrorIndex parse(byte[] json, S3Url url) throws IOException {
+        try {
+            JsonNode tree = JSON.readTree(json);
+            if (tree.path("format").asInt() != MirrorIndex.FORMAT) {
+                throw new IOException(url.resolve(INDEX)
+                        + " is damaged, or of a newer release: use the release that wrote it, or name another mirror");
+            }
+            return JSON.treeToValue(tree, MirrorIndex.class);
+        } catch (JsonProcessingException e) {
+            String why =
+                    e.getCause() instanceof IllegalArgumentException refused ? " (" + refused.getMessage() + ")" : "";
+            throw new IOException(
+                    url.resolve(INDEX) + " is damaged" + why + ": restore that object, or name another mirror", e);
+        }
+    }
+
+    /** Replaces the index. Returns false if it is no longer {@code before}. */
+    boolean commit(Version before, MirrorIndex next) throws IOException {
+        S3Url key = url.resolve(INDEX);
+        // some servers ignore conditions
+        if (!Objects.equals(before.etag(), storage.head(key).map(S3Object::etag).orElse(null))) {
+            return false;
+        }
+        try {
+            byte[] json = JSON.writeValueAsBytes(next);
+            if (before.etag() == null) {
+                storage.putIfAbsent(key, json);
+            } else {
+                storage.putIfMatch(key, json, before.etag());
+            }
+            return true;
+        } catch (S3Failure e) {
+            if (e.kind() != S3Failure.Kind.CHANGED) {
+                throw e;
+            }
+            // a server that refuses a condition which holds must not cause endless attempts
+            Optional<Version> now = read();
+            if (Objects.equals(before.etag(), now.map(Version::etag).orElse(null))) {
+                throw e;
+            }
+            return false;
+        }
+    }
+
+    /** The objects of all revisions by their keys. */
+    Map<String, S3Object> objects() throws IOException {
+        return objects(url);
+    }
+
+    private Map<String, S3Object> objects(S3Url folder) throws IOException {
+        Map<String, S3Object> objects = new HashMap<>();
+        storage.list(folder).forEach(object -> objects.put(url.relativize(object.url()), object));
+        objects.keySet().removeIf(key -> MirrorIndex.revisionOf(key).isEmpty());
+        return objects;
+    }
+
+    /** Deletes everything that a stored index does not list. */
+    void sweepAll(MirrorIndex index) throws IOException {
+        sweep(url, index);
+    }
+
+    /** Deletes what one update has dropped, without listing the whole mirror. */
+    void sweepDropped(MirrorIndex before, MirrorIndex index) throws IOException {
+        Set<String> dropped = before.keys();
+        dropped.removeAll(index.keys());
+        for (long revision : dropped.stream()
+                .flatMap(key -> MirrorIndex.revisionOf(key).stream())
+                .distinct()
+                .toList()) {
+            sweep(url.resolve(MirrorIndex.folder(revision)), index);
+        }
+    }
+
+    /** Later revisions are left alone, because they may be those of a successor. */
+    private void sweep(S3Url folder, MirrorIndex index) throws IOException {
+        Set<String> listed = index.keys();
+        Map<String, S3Object> unused = objects(folder);
+        unused.keySet()
+                .removeIf(key -> listed.contains(MirrorIndex.entryOf(key))
+                        || MirrorIndex.revisionOf(key).orElseThrow() > index.revision());
+        storage.delete(unused.values().stream().map(S3Object::url).toList());
+    }
+}

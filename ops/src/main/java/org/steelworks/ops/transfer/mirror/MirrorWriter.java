@@ -1,0 +1,228 @@
+package org.steelworks.ops.transfer.mirror;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.function.LongConsumer;
+import java.util.function.LongPredicate;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.steelworks.checkpoint.catalog.CheckpointFolder;
+import org.steelworks.core.spec.CheckpointSpec;
+import org.steelworks.ops.remote.s3.S3Settings;
+import org.steelworks.ops.remote.s3.S3Storage;
+import org.steelworks.ops.run.files.ShardTrust;
+import org.steelworks.ops.transfer.mirror.MirrorIndex.StoredCheckpoint;
+import org.steelworks.ops.transfer.mirror.MirrorIndex.StoredFile;
+import org.steelworks.ops.transfer.mirror.MirrorStore.Version;
+
+/** Brings a mirror up to date with a run folder whose lock this process holds. Blocks; for one thread. */
+public final class MirrorWriter implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(MirrorWriter.class);
+
+    private final Mirror mirror;
+    private final CheckpointSpec retention;
+    private final MirrorMark mark;
+    private final MirrorIndex.Writer self;
+    private final MirrorStore store;
+    private final LocalCheckpoints checkpoints;
+    private final Heartbeat heartbeat;
+    /** Listed files whose objects are missing. They stay listed until they are uploaded again, so that a restore notices. */
+    private final Set<String> lost = new HashSet<>();
+
+    private boolean hasClaimed;
+
+    /** True once the mirrored ledger is known to be a prefix of the local one. */
+    private boolean ledgerMirrored;
+    /** False while a failed update or an earlier writer may have left objects. */
+    private boolean swept;
+
+    /** @param node the name of this node for messages, or empty */
+    public MirrorWriter(Mirror mirror, CheckpointSpec retention, S3Settings settings, String node, long fence)
+            throws IOException {
+        this.mirror = mirror;
+        this.retention = retention;
+        this.mark = MirrorMark.of(mirror.dir());
+        mark.write(mirror.dir());
+        this.self = new MirrorIndex.Writer(
+                mark.owner(), UUID.randomUUID(), fence, node, mirror.dir().toString());
+        this.checkpoints = new LocalCheckpoints(mirror.checkpoints());
+        this.store = new MirrorStore(S3Storage.open(settings), mirror.url());
+        this.heartbeat = new Heartbeat(store, self, mirror.heartbeat());
+    }
+
+    /**
+     * Uploads all that the mirror lacks, the newest checkpoint first. It may be repeated after a failure.
+     *
+     * @param mirrored is given the step of each checkpoint that has arrived
+     * @return the newest step in the mirror, or 0
+     * @throws MirrorConflict if the mirror belongs to another run
+     */
+    public long catchUp(LongConsumer mirrored) throws IOException {
+        try {
+            while (true) {
+                OptionalLong newest = update(claim(), mirrored);
+                if (newest.isPresent()) {
+                    Optional<String> fault = checkpoints.faultAfter(newest.getAsLong());
+                    if (fault.isPresent()) {
+                        throw new IOException(fault.get());
+                    }
+                    return newest.getAsLong();
+                }
+            }
+        } catch (IOException e) {
+            swept = false;
+            throw e;
+        } finally {
+            checkpoints.release();
+        }
+    }
+
+    /** The index, once it names this writer. */
+    private Version claim() throws IOException {
+        while (true) {
+            Version found = store.read().orElse(new Version(MirrorIndex.empty(self), null));
+            MirrorIndex index = found.index();
+            long ledgerBytes = mirror.dir().resolve(MirrorNames.LEDGER).toFile().length();
+            OwnerRule.Decision decision = OwnerRule.decide(index, self, mark, hasClaimed, ledgerBytes);
+            if (decision == OwnerRule.Decision.REFUSE) {
+                throw new MirrorConflict(mirror.url(), OwnerRule.refusal(index));
+            } else if (decision == OwnerRule.Decision.CLAIM_IF_IDLE) {
+                Heartbeat.requireIdle(store, index.writer(), mirror.heartbeat());
+            } else if (decision == OwnerRule.Decision.CLAIM) {
+                new Heartbeat(store, index.writer(), mirror.heartbeat()).remove();
+            } else if (found.etag() != null) {
+                hasClaimed = true;
+                return found;
+            }
+            heartbeat.start();
+            hasClaimed |= store.commit(found, claimed(index));
+        }
+    }
+
+    /** Finds what the storage has lost or the restore found damaged, so that it is uploaded again. */
+    private MirrorIndex claimed(MirrorIndex index) throws IOException {
+        Map<String, Long> bytes = new HashMap<>();
+        store.objects().forEach((key, object) -> bytes.merge(MirrorIndex.entryOf(key), object.bytes(), Long::sum));
+        long lastIntact = mark.isRestoredFrom(index) ? mark.source().step() : Long.MAX_VALUE;
+        index.files().stream()
+                .filter(file -> IntStream.range(0, file.blocks().size())
+                        .anyMatch(i -> bytes.getOrDefault(file.key(i), -1L)
+                                != file.blocks().get(i).bytes()))
+                .forEach(file -> lost.add(file.name()));
+        List<StoredCheckpoint> intact = index.checkpoints().stream()
+                .filter(one -> one.step() <= lastIntact && bytes.getOrDefault(one.key(), -1L) >= one.bytes())
+                .toList();
+        return index.next(self, index.files(), index.chapters(), intact);
+    }
+
+    /** Writes one revision with at most one new checkpoint. Returns the newest step if no more remains to be done. */
+    private OptionalLong update(Version version, LongConsumer mirrored) throws IOException {
+        MirrorIndex index = version.index();
+        NavigableMap<Long, String> local = checkpoints.list();
+        if (local.isEmpty() && index.checkpoints().isEmpty()) {
+            return OptionalLong.of(0);
+        }
+        NavigableMap<Long, String> missing = new TreeMap<>(local);
+        index.checkpoints().forEach(one -> missing.remove(one.step(), one.manifest()));
+        Path held = missing.isEmpty() ? null : checkpoints.hold(missing.lastKey());
+        Map<String, Long> logs = LogFiles.lengths(mirror.dir());
+        if (!checkpoints.list().equals(local)) {
+            // the ledger and the checkpoints must be of one moment
+            return OptionalLong.empty();
+        }
+        long ledgerBytes = logs.getOrDefault(MirrorNames.LEDGER, 0L);
+        List<Long> chapters = chapters(index, ledgerBytes);
+        long lastSharedStep = MirrorRetentionRule.lastSharedStep(index.chapters(), chapters);
+
+        FileUploads uploads = new FileUploads(store, mirror.dir(), index, lost);
+        List<StoredFile> files = MirrorRetentionRule.keptFiles(index.files(), uploads.files(logs), lost);
+        if (!LogFiles.chapters(
+                        mirror.dir(),
+                        ledgerBytes,
+                        LogFiles.wholeLines(mirror.dir().resolve(MirrorNames.LEDGER)))
+                .isEmpty()) {
+            // the other files may already be those of the next chapter
+            return OptionalLong.empty();
+        }
+        List<StoredCheckpoint> stored = new ArrayList<>(index.checkpoints());
+        if (held != null) {
+            long step = missing.lastKey();
+            Optional<CheckpointFolder> intact = checkpoints.verified(step, held);
+            if (intact.isEmpty()) {
+                return OptionalLong.empty();
+            }
+            stored.removeIf(one -> one.step() == step);
+            stored.add(uploads.checkpoint(step, held, intact.get()));
+        }
+        LongPredicate withdrawn = step -> checkpoints.isSetAside(step) || step > lastSharedStep;
+        List<Long> pinned = Stream.concat(chapters.stream(), ShardTrust.rollbackSteps(mirror.dir()).stream())
+                .toList();
+        MirrorIndex next = index.next(
+                self,
+                files,
+                chapters,
+                MirrorRetentionRule.kept(stored, local, withdrawn, pinned, retention.keep(), retention.keepEvery()));
+        if (!store.commit(version, next)) {
+            return OptionalLong.empty();
+        }
+        lost.clear();
+        ledgerMirrored = true;
+        if (held != null) {
+            mirrored.accept(missing.lastKey());
+        }
+        sweep(index, next);
+        return missing.size() > 1 ? OptionalLong.empty() : OptionalLong.of(next.newestStep());
+    }
+
+    /** Returns the step after which each chapter of the local ledger begins. */
+    private List<Long> chapters(MirrorIndex index, long ledgerBytes) throws IOException {
+        if (ledgerBytes < index.ledgerBytes()) {
+            throw new IOException(
+                    "the mirror has more steps than " + mirror.dir()
+                            + ", and stays unchanged until the run has repeated them. To continue from the mirror instead, resume in an empty folder");
+        }
+        if (!ledgerMirrored) {
+            // A folder that had fewer steps than its mirror may have begun a chapter within the mirrored range.
+            return LogFiles.chapters(mirror.dir(), 0, ledgerBytes);
+        }
+        List<Long> added = LogFiles.chapters(mirror.dir(), index.ledgerBytes(), ledgerBytes);
+        return Stream.concat(index.chapters().stream(), added.stream()).toList();
+    }
+
+    private void sweep(MirrorIndex before, MirrorIndex index) throws IOException {
+        if (swept) {
+            store.sweepDropped(before, index);
+        } else {
+            store.sweepAll(index);
+            swept = true;
+        }
+    }
+
+    /** Lets the next writer begin without waiting for a heartbeat. */
+    public void release() {
+        try {
+            heartbeat.remove();
+        } catch (IOException e) {
+            LOG.warn("the heartbeat in {} cannot be deleted: {}", mirror.url(), e.getMessage());
+        }
+    }
+
+    @Override
+    public void close() {
+        heartbeat.close();
+        store.storage().close();
+    }
+}

@@ -1,0 +1,47 @@
+package org.steelworks.ops.transfer.mirror;
+
+import org.steelworks.ops.transfer.mirror.MirrorIndex.Writer;
+
+/** Decides whether a run may write to a mirror that has an index. */
+final class OwnerRule {
+    enum Decision {
+        /** The index names this start of the run. */
+        WRITE,
+        /** The run was restarted, or another control node has taken it over. */
+        CLAIM,
+        /** The run was restored, moved or copied, so the original may still be training. */
+        CLAIM_IF_IDLE,
+        REFUSE
+    }
+
+    private OwnerRule() {}
+
+    /**
+     * Decides.
+     *
+     * @param hasClaimed whether the index has named {@code self} before
+     * @param ledgerBytes the length of the folder's ledger
+     */
+    static Decision decide(MirrorIndex index, Writer self, MirrorMark mark, boolean hasClaimed, long ledgerBytes) {
+        Writer other = index.writer();
+        if (other.equals(self)) {
+            return Decision.WRITE;
+        }
+        boolean sameRun = other.owner().equals(self.owner());
+        if (sameRun && other.dir().equals(self.dir())) {
+            // a coordinator that was cut off may claim the mirror after its successor has
+            return !hasClaimed || other.fence() < self.fence() ? Decision.CLAIM : Decision.REFUSE;
+        }
+        boolean losesNothing = index.files().isEmpty();
+        boolean upToDate = sameRun ? ledgerBytes >= index.ledgerBytes() : mark.isRestoredFrom(index);
+        return !hasClaimed && (upToDate || losesNothing) ? Decision.CLAIM_IF_IDLE : Decision.REFUSE;
+    }
+
+    /** Completes a sentence about the mirror. */
+    static String refusal(MirrorIndex index) {
+        return "belongs to the run in " + index.writer().place() + ", which has mirrored "
+                + (index.newestStep() == 0 ? "no checkpoint yet" : "step " + index.newestStep())
+                + ". Two runs cannot share a mirror: give this run another one, or continue that run in an empty folder"
+                + " with steel train RECIPE --dir EMPTY --resume";
+    }
+}

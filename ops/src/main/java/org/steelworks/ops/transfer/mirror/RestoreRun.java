@@ -1,0 +1,92 @@
+package org.steelworks.ops.transfer.mirror;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.regex.Pattern;
+import org.steelworks.core.reason.Reason;
+import org.steelworks.core.recipe.FixedRecipeKeys;
+import org.steelworks.ops.platform.child.ChildTask;
+import org.steelworks.ops.platform.child.TaskProgress;
+import org.steelworks.ops.remote.hub.HubSettings;
+import org.steelworks.ops.remote.s3.S3Settings;
+import org.steelworks.ops.run.files.FolderRecipe;
+import org.steelworks.ops.run.files.RunFolder;
+import org.steelworks.ops.run.files.RunRecipes;
+import org.steelworks.ops.run.files.UploadId;
+import org.steelworks.ops.run.inputs.InputCheck;
+import org.steelworks.ops.run.inputs.InputResolver;
+
+/**
+ * Fills the folder of a job that has not begun from its mirror. The result says what was restored, and is empty for a new run. If the
+ * storage does not answer, the job starts as a new run; it is stopped later if the mirror turns out to hold another.
+ *
+ * @param recipe the job's resolved recipe
+ * @param access judges what the restored files lead to; null if the job may use any file
+ */
+public record RestoreRun(Mirror mirror, String recipe, InputCheck access) implements ChildTask<Reason> {
+    /** The start of an upload's path, which differs between clusters. The rest is derived from the content. */
+    private static final Pattern UPLOAD_SPACE = Pattern.compile("\"[^\"\n]*/" + UploadId.FOLDER + "/[0-9a-f]{16}/");
+
+    @Override
+    public ChildTask.Kind kind() {
+        return ChildTask.Kind.JOB;
+    }
+
+    @Override
+    public String activity() {
+        return "restoring " + mirror.dir() + " from " + mirror.url();
+    }
+
+    @Override
+    public Reason run(TaskProgress progress) throws IOException {
+        return run(S3Settings.ofEnvironment(), progress);
+    }
+
+    /** The same with other settings than those of the environment. */
+    public Reason run(S3Settings settings, TaskProgress progress) throws IOException {
+        MirrorRestore.Listener listener = new MirrorRestore.Listener() {
+            @Override
+            public void progress(Reason reason) {
+                progress.report(reason);
+            }
+
+            @Override
+            public void checkRecipe(Path staged) throws IOException {
+                requireSameRecipe(staged);
+                // the job's own paths and programs have been checked, unlike those in the mirror
+                FolderRecipe.replace(staged, recipe);
+            }
+
+            @Override
+            public void checkRun(Path staged) {
+                if (access != null) {
+                    new InputResolver(access, HubSettings.ofProcess(), progress)
+                            .restoredRun("checkpoint.mirror", staged);
+                }
+            }
+        };
+        try (MirrorRestore restore = new MirrorRestore(mirror, settings)) {
+            if (!restore.isReachable()) {
+                return Reason.NONE;
+            }
+            restore.requireIdle(listener);
+            return restore.restore(false, listener).orElse(Reason.NONE);
+        }
+    }
+
+    private void requireSameRecipe(Path staged) throws IOException {
+        List<String> differences = fixedKeys(recipe).differences(fixedKeys(FolderRecipe.recorded(staged)));
+        if (!differences.isEmpty()) {
+            throw new MirrorConflict(
+                    mirror.url(),
+                    "holds a run of another recipe: " + String.join("; ", differences)
+                            + ". Give this run another mirror, or use that run's settings");
+        }
+    }
+
+    private FixedRecipeKeys fixedKeys(String text) {
+        return RunRecipes.reader()
+                .fixedKeys(UPLOAD_SPACE.matcher(text).replaceAll("\"/upload/"), RunFolder.RECIPE, mirror.dir());
+    }
+}

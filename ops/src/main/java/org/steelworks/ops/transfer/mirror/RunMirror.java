@@ -1,0 +1,191 @@
+package org.steelworks.ops.transfer.mirror;
+
+import java.util.Set;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.steelworks.core.io.Daemons;
+import org.steelworks.core.io.Futures;
+import org.steelworks.core.job.RunUpdate;
+import org.steelworks.core.reason.Reason;
+import org.steelworks.core.reason.ReasonCode;
+import org.steelworks.core.run.machine.RunNotice;
+import org.steelworks.ops.run.files.RunNews;
+
+/**
+ * Mirrors a training run on a thread of its own. Training never waits for it: a failure becomes an event, and is retried. Nothing is
+ * queued, because each attempt compares the folder with the mirror. Thread-safe.
+ */
+public final class RunMirror implements Consumer<RunNews>, AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(RunMirror.class);
+    private static final Set<RunNotice.Type> CHANGES = Set.of(
+            RunNotice.Type.CHECKPOINT, RunNotice.Type.CHAPTER, RunNotice.Type.DATA_ADDED, RunNotice.Type.DATA_MIXED);
+    private static final long MAX_PAUSE_MS = 60_000;
+    /** A lasting failure is reported again, for dashboards that have started since. */
+    private static final long REPORT_AGAIN_NS = TimeUnit.MINUTES.toNanos(10);
+
+    private final Mirror mirror;
+    private final Callable<MirrorWriter> writers;
+    private final Semaphore changes = new Semaphore(0);
+    private final CompletableFuture<Void> ended = new CompletableFuture<>();
+    private volatile Thread thread;
+    private volatile Consumer<RunNotice> events;
+    private volatile boolean finishing;
+    private volatile boolean closed;
+    private volatile String conflict;
+
+    // owned by the thread
+    private MirrorWriter writer;
+    /** 0 unless the last attempt failed. */
+    private long pauseMs;
+
+    private long reportedNs;
+
+    public RunMirror(Mirror mirror, Callable<MirrorWriter> writers) {
+        this.mirror = mirror;
+        this.writers = writers;
+    }
+
+    /**
+     * Call it once the run's folder is locked.
+     *
+     * @param stopRun is called if the mirror belongs to another run
+     */
+    public synchronized void start(Consumer<RunNotice> runEvents, Runnable stopRun) {
+        if (!closed && !finishing) {
+            events = runEvents;
+            thread = Daemons.named("steel-mirror").newThread(() -> run(stopRun));
+            thread.start();
+        }
+    }
+
+    @Override
+    public void accept(RunNews news) {
+        if (news instanceof RunNews.Noticed noticed
+                && CHANGES.contains(noticed.notice().type())) {
+            changes.release();
+        }
+    }
+
+    /** Makes a last attempt. The stage completes after its result was reported. */
+    public synchronized CompletionStage<Void> finish() {
+        finishing = true;
+        changes.release();
+        if (thread == null) {
+            ended.complete(null);
+        }
+        reportWaitAfter(5);
+        return ended;
+    }
+
+    /** Without these events, a run that waits for its last upload would count as stuck. */
+    private void reportWaitAfter(long seconds) {
+        CompletableFuture.delayedExecutor(seconds, TimeUnit.SECONDS).execute(() -> {
+            if (!ended.isDone()) {
+                report(RunNotice.Type.WORKING, -1, ReasonCode.MIRROR_FINISHING.of(mirror.url()));
+                reportWaitAfter(60);
+            }
+        });
+    }
+
+    /** Turns the end of a run whose mirror belongs to another run into a failure. */
+    public RunUpdate outcome(RunUpdate update) {
+        if (conflict != null && update instanceof RunUpdate.Stopped stopped) {
+            return new RunUpdate.Failed(stopped.step(), conflict);
+        }
+        if (conflict != null && update instanceof RunUpdate.Finished finished) {
+            return new RunUpdate.Failed(finished.step(), conflict);
+        }
+        return update;
+    }
+
+    private void run(Runnable stopRun) {
+        try {
+            while (!closed) {
+                changes.drainPermits();
+                boolean last = finishing;
+                attempt(last);
+                if (last) {
+                    return;
+                } else if (pauseMs == 0) {
+                    changes.acquire();
+                } else {
+                    var unused = changes.tryAcquire(pauseMs, TimeUnit.MILLISECONDS);
+                }
+            }
+        } catch (MirrorConflict e) {
+            conflict = e.getMessage();
+            report(RunNotice.Type.FAILED, -1, Reason.plain(conflict));
+            stopRun.run();
+            writer.release();
+        } catch (InterruptedException closing) {
+            Thread.currentThread().interrupt();
+        } finally {
+            ended.complete(null);
+            if (writer != null) {
+                writer.close();
+            }
+        }
+    }
+
+    private void attempt(boolean last) throws MirrorConflict {
+        try {
+            if (writer == null) {
+                writer = writers.call();
+            }
+            writer.catchUp(step -> {
+                report(RunNotice.Type.MIRRORED, step, ReasonCode.MIRROR_COPIED.of(mirror.url()));
+                recovered();
+            });
+            recovered();
+            if (last) {
+                writer.release();
+            }
+        } catch (MirrorConflict e) {
+            throw e;
+        } catch (Exception e) {
+            failed(e, last);
+        }
+    }
+
+    private void recovered() {
+        if (pauseMs != 0) {
+            pauseMs = 0;
+            report(RunNotice.Type.MIRROR_RECOVERED, -1, ReasonCode.MIRROR_WORKS.of(mirror.url()));
+        }
+    }
+
+    private void failed(Exception failure, boolean last) {
+        if (!closed && (last || pauseMs == 0 || System.nanoTime() - reportedNs >= REPORT_AGAIN_NS)) {
+            reportedNs = System.nanoTime();
+            LOG.warn("{} is not mirrored to {}", mirror.dir(), mirror.url(), failure);
+            String why = Futures.message(failure);
+            report(
+                    RunNotice.Type.MIRROR_FAILED,
+                    -1,
+                    last
+                            ? ReasonCode.MIRROR_LEFT_BEHIND.of(mirror.url(), why, mirror.dir())
+                            : ReasonCode.MIRROR_RETRIED.of(mirror.url(), why));
+        }
+        pauseMs = Math.min(MAX_PAUSE_MS, Math.max(mirror.heartbeat().toMillis(), 2 * pauseMs));
+    }
+
+    private void report(RunNotice.Type type, long step, Reason reason) {
+        events.accept(RunNotice.of(type, 0, "", step, reason));
+    }
+
+    /** Abandons the upload in progress. */
+    @Override
+    public synchronized void close() {
+        closed = true;
+        changes.release();
+        if (ended.complete(null) && thread != null) {
+            thread.interrupt();
+        }
+    }
+}

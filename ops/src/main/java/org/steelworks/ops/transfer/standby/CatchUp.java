@@ -1,0 +1,58 @@
+package org.steelworks.ops.transfer.standby;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.function.Consumer;
+import org.apache.pekko.actor.typed.ActorRefResolver;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.cluster.Member;
+import org.apache.pekko.cluster.typed.Cluster;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Fetches a run's folder from control nodes whose copy is ahead, before this one goes on with it. After a start of the whole cluster the
+ * node with the jobs may be one that was away for long. Blocks; any thread.
+ *
+ * @param dir folder of the jobs
+ */
+public record CatchUp(ActorSystem<?> system, Path dir, StandbyBook book) implements Consumer<Path> {
+    private static final Logger LOG = LoggerFactory.getLogger(CatchUp.class);
+
+    @Override
+    public void accept(Path folder) {
+        if (!folder.startsWith(dir)) {
+            return;
+        }
+        String run = dir.relativize(folder).toString();
+        Cluster cluster = Cluster.get(system);
+        book.catchesUp(run, true);
+        try {
+            for (Member other : cluster.state().getMembers()) {
+                if (other.hasRole("control")
+                        && !other.address().equals(cluster.selfMember().address())
+                        && !cluster.state().getUnreachable().contains(other)) {
+                    fetch(run, other);
+                }
+            }
+        } finally {
+            book.catchesUp(run, false);
+        }
+    }
+
+    private void fetch(String run, Member other) {
+        // by its path: the receptionist of a new cluster may not have heard of it yet
+        String host = other.address() + "/user/" + JobsFolderHost.NAME;
+        try {
+            if (new FolderCopy(
+                            dir,
+                            new RemoteFolder(
+                                    system, ActorRefResolver.get(system).resolveActorRef(host)))
+                    .catchUp(run)) {
+                LOG.info("run {} resumes from the newer copy of {}", run, other.address());
+            }
+        } catch (IOException e) {
+            LOG.warn("run {} resumes without the copy of {}: {}", run, other.address(), e.toString());
+        }
+    }
+}

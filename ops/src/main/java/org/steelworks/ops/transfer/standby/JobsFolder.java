@@ -1,0 +1,172 @@
+package org.steelworks.ops.transfer.standby;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.FileVisitResult;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.nio.file.SimpleFileVisitor;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.LongSupplier;
+import org.steelworks.core.digest.Digest128;
+import org.steelworks.core.io.Disk;
+import org.steelworks.core.spec.RunKind;
+import org.steelworks.ops.run.files.FolderLock;
+import org.steelworks.ops.run.files.UploadId;
+import org.steelworks.ops.transfer.standby.StandbyProtocol.Change;
+import org.steelworks.ops.transfer.standby.StandbyProtocol.FileFacts;
+import org.steelworks.ops.transfer.standby.StandbyProtocol.Piece;
+
+/**
+ * This node's folder of jobs, as others copy it: a run is called by its path in it. Cleanings are left out: their texts are
+ * where all data nodes see them. So are uploads, which {@link UploadHost} copies. Used by one thread.
+ */
+final class JobsFolder implements Source {
+    /** Entries of a page. */
+    static final int PAGE = 1000;
+    /** Bytes of a piece. */
+    static final int PIECE = 512 << 10;
+    /** So many bytes before a piece are compared. */
+    static final int COMPARED = 64 << 10;
+
+    /** Ends of names whose files are being written. */
+    private static final List<String> UNFINISHED = List.of(".tmp", ".part", ".next", FolderCopy.UNFINISHED);
+    /** What a run wrote last is fetched after it has ended. */
+    private static final long ACTIVE_NS = 120_000_000_000L;
+
+    private final Path dir;
+    private final StandbyBook book;
+    private final LongSupplier nanoTime;
+    private final Map<String, Long> seenNs = new HashMap<>();
+
+    JobsFolder(Path dir, StandbyBook book, LongSupplier nanoTime) {
+        this.dir = dir;
+        this.book = book;
+        this.nanoTime = nanoTime;
+    }
+
+    @Override
+    public List<Change> active() throws IOException {
+        long now = nanoTime.getAsLong();
+        Path real = dir.toRealPath();
+        for (Path run : FolderLock.held()) {
+            if (run.startsWith(real) && !isCleaning(real.relativize(run).toString())) {
+                seenNs.put(real.relativize(run).toString(), now);
+            }
+        }
+        seenNs.values().removeIf(seen -> now - seen > ACTIVE_NS);
+        return seenNs.keySet().stream()
+                .sorted()
+                .map(run -> new Change(run, book.newest(run)))
+                .toList();
+    }
+
+    private static boolean isCleaning(String run) {
+        return run.startsWith(RunKind.PREPARE.key() + "-");
+    }
+
+    @Override
+    public List<String> runs(String after) throws IOException {
+        TreeSet<String> runs = new TreeSet<>();
+        for (Path job : folders(dir)) {
+            String name = job.getFileName().toString();
+            if (!isCleaning(name) && !name.equals(UploadId.FOLDER)) {
+                runs.add(name);
+                // the stages of a pipeline
+                for (Path stage : folders(job)) {
+                    if (isRun(stage)) {
+                        runs.add(name + "/" + stage.getFileName());
+                    }
+                }
+            }
+        }
+        return runs.tailSet(after, false).stream().limit(PAGE).toList();
+    }
+
+    private static List<Path> folders(Path in) throws IOException {
+        return Disk.list(in, path -> Files.isDirectory(path, LinkOption.NOFOLLOW_LINKS));
+    }
+
+    private static boolean isRun(Path folder) {
+        return Files.exists(folder.resolve(FolderLock.FILE));
+    }
+
+    @Override
+    public List<FileFacts> files(String run, boolean within, String after) throws IOException {
+        if (book.isCatchingUp(run)) {
+            throw new IOException(run + " is being compared with the copies on other nodes");
+        }
+        Path folder = resolve(run);
+        TreeMap<String, FileFacts> files = new TreeMap<>();
+        Files.walkFileTree(folder, new SimpleFileVisitor<>() {
+            @Override
+            public FileVisitResult preVisitDirectory(Path path, BasicFileAttributes facts) {
+                boolean skipped = !path.equals(folder) && (!within || isUnfinished(path) || isRun(path));
+                return skipped ? FileVisitResult.SKIP_SUBTREE : FileVisitResult.CONTINUE;
+            }
+
+            @Override
+            public FileVisitResult visitFile(Path path, BasicFileAttributes facts) {
+                boolean asked = within != path.getParent().equals(folder);
+                if (asked && facts.isRegularFile() && !isUnfinished(path) && !path.endsWith(FolderLock.FILE)) {
+                    String name = folder.relativize(path).toString();
+                    files.put(
+                            name,
+                            new FileFacts(
+                                    name, facts.size(), facts.lastModifiedTime().toMillis()));
+                }
+                return FileVisitResult.CONTINUE;
+            }
+
+            @Override
+            public FileVisitResult visitFileFailed(Path path, IOException gone) {
+                return FileVisitResult.CONTINUE;
+            }
+        });
+        return files.tailMap(after, false).values().stream().limit(PAGE).toList();
+    }
+
+    private static boolean isUnfinished(Path path) {
+        return UNFINISHED.stream().anyMatch(path.getFileName().toString()::endsWith);
+    }
+
+    @Override
+    public Piece read(String file, long from, String before) throws IOException {
+        try (FileChannel channel = FileChannel.open(resolve(file))) {
+            if (from > channel.size() || !before(channel, from).equals(before)) {
+                return new Piece(new byte[0], true, "");
+            }
+            ByteBuffer bytes = ByteBuffer.allocate((int) Math.min(PIECE, channel.size() - from));
+            fill(channel, bytes, from);
+            return new Piece(bytes.array(), false, "");
+        }
+    }
+
+    /** Digest of what is before a place of a file, as far as it is compared. */
+    static String before(FileChannel channel, long from) throws IOException {
+        ByteBuffer bytes = ByteBuffer.allocate((int) Math.min(COMPARED, from));
+        fill(channel, bytes, from - bytes.capacity());
+        return Digest128.of(bytes.flip()).hex();
+    }
+
+    private static void fill(FileChannel channel, ByteBuffer bytes, long from) throws IOException {
+        if (!Disk.read(channel, bytes, from)) {
+            throw new IOException("became shorter while it was read");
+        }
+    }
+
+    private Path resolve(String name) throws IOException {
+        Path path = dir.resolve(name).normalize();
+        if (!path.startsWith(dir) || path.equals(dir)) {
+            throw new IOException("'" + name + "' leaves the folder of the jobs");
+        }
+        return path;
+    }
+}

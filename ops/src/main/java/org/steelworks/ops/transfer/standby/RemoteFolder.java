@@ -1,0 +1,80 @@
+package org.steelworks.ops.transfer.standby;
+
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Function;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.actor.typed.javadsl.AskPattern;
+import org.steelworks.ops.transfer.standby.StandbyProtocol.Active;
+import org.steelworks.ops.transfer.standby.StandbyProtocol.Change;
+import org.steelworks.ops.transfer.standby.StandbyProtocol.FileFacts;
+import org.steelworks.ops.transfer.standby.StandbyProtocol.ListActive;
+import org.steelworks.ops.transfer.standby.StandbyProtocol.ListFiles;
+import org.steelworks.ops.transfer.standby.StandbyProtocol.ListRuns;
+import org.steelworks.ops.transfer.standby.StandbyProtocol.Listing;
+import org.steelworks.ops.transfer.standby.StandbyProtocol.Piece;
+import org.steelworks.ops.transfer.standby.StandbyProtocol.Read;
+import org.steelworks.ops.transfer.standby.StandbyProtocol.Runs;
+import org.steelworks.ops.transfer.standby.StandbyProtocol.ToHost;
+
+/** Another node's folder of jobs. Blocks until that has answered. */
+record RemoteFolder(ActorSystem<?> system, ActorRef<ToHost> host) implements Source {
+    private static final Duration ANSWER_WITHIN = Duration.ofSeconds(5);
+
+    @Override
+    public List<Change> active() throws IOException {
+        Active active = ask(ListActive::new);
+        require(active.failure());
+        return active.runs();
+    }
+
+    @Override
+    public List<String> runs(String after) throws IOException {
+        Runs runs = ask(reply -> new ListRuns(after, reply));
+        require(runs.failure());
+        return runs.runs();
+    }
+
+    @Override
+    public List<FileFacts> files(String run, boolean within, String after) throws IOException {
+        Listing listing = ask(reply -> new ListFiles(run, within, after, reply));
+        require(listing.failure());
+        return listing.files();
+    }
+
+    @Override
+    public Piece read(String file, long from, String before) throws IOException {
+        Piece piece = ask(reply -> new Read(file, from, before, reply));
+        require(piece.failure());
+        return piece;
+    }
+
+    private static void require(String failure) throws IOException {
+        if (!failure.isEmpty()) {
+            throw new IOException("there: " + failure);
+        }
+    }
+
+    private <T> T ask(Function<ActorRef<T>, ToHost> message) throws IOException {
+        return ask(system, host, message);
+    }
+
+    static <M, T> T ask(ActorSystem<?> system, ActorRef<M> host, Function<ActorRef<T>, M> message) throws IOException {
+        try {
+            return AskPattern.<M, T>ask(host, message::apply, ANSWER_WITHIN, system.scheduler())
+                    .toCompletableFuture()
+                    .get(2 * ANSWER_WITHIN.toMillis(), TimeUnit.MILLISECONDS);
+        } catch (ExecutionException | TimeoutException e) {
+            throw new IOException("no answer: " + (e.getCause() == null ? e : e.getCause()), e);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new InterruptedIOException("interrupted while it waited for an answer");
+        }
+    }
+}

@@ -1,0 +1,57 @@
+package org.steelworks.ops.transfer.standby;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.ByteBuffer;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.steelworks.ops.run.files.UploadId;
+import org.steelworks.ops.transfer.standby.StandbyProtocol.Piece;
+
+/** Reads a file of an upload from another control node, piece by piece. */
+final class RemoteUpload extends InputStream {
+    private final ActorSystem<?> system;
+    private final ActorRef<UploadProtocol.ToHost> host;
+    private final UploadId upload;
+    private final String path;
+    private long next;
+    private ByteBuffer piece = ByteBuffer.allocate(0);
+
+    /** @param path empty for the manifest */
+    RemoteUpload(ActorSystem<?> system, ActorRef<UploadProtocol.ToHost> host, UploadId upload, String path, long from) {
+        this.system = system;
+        this.host = host;
+        this.upload = upload;
+        this.path = path;
+        this.next = from;
+    }
+
+    /** False at the end of the file. */
+    boolean hasMore() throws IOException {
+        if (!piece.hasRemaining()) {
+            Piece answer = RemoteFolder.<UploadProtocol.ToHost, Piece>ask(
+                    system, host, reply -> new UploadProtocol.Read(upload, path, next, reply));
+            if (!answer.failure().isEmpty()) {
+                throw new IOException(answer.failure());
+            }
+            piece = ByteBuffer.wrap(answer.bytes());
+            next += piece.remaining();
+        }
+        return piece.hasRemaining();
+    }
+
+    @Override
+    public int read() throws IOException {
+        return hasMore() ? Byte.toUnsignedInt(piece.get()) : -1;
+    }
+
+    @Override
+    public int read(byte[] into, int offset, int most) throws IOException {
+        if (most > 0 && !hasMore()) {
+            return -1;
+        }
+        int length = Math.min(most, piece.remaining());
+        piece.get(into, offset, length);
+        return length;
+    }
+}

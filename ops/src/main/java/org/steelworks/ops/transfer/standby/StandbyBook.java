@@ -1,0 +1,89 @@
+package org.steelworks.ops.transfer.standby;
+
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.LongSupplier;
+import org.steelworks.ops.run.files.Copies;
+
+/** Which control nodes have copies of this one's runs, and how new. Any thread. */
+public final class StandbyBook {
+    /** Whoever says nothing for so long does not keep up, and is not waited for. */
+    static final long SILENT_NS = 5_000_000_000L;
+
+    private record Key(String run, String node, boolean within) {}
+
+    private record Word(long change, long atNs) {}
+
+    private final Path dir;
+    private final LongSupplier nanoTime;
+    private final Map<String, Long> changes = new HashMap<>();
+    private final Set<String> catchingUp = new HashSet<>();
+    private final Map<Key, Word> words = new HashMap<>();
+
+    /** @param dir folder of the jobs; runs elsewhere are not copied */
+    public StandbyBook(Path dir, LongSupplier nanoTime) {
+        this.dir = dir;
+        this.nanoTime = nanoTime;
+    }
+
+    /** For whoever writes a run's files. */
+    public Copies of(Path run) {
+        if (!run.startsWith(dir)) {
+            return Copies.NONE;
+        }
+        String name = dir.relativize(run).toString();
+        return new Copies() {
+            @Override
+            public long changed() {
+                return change(name);
+            }
+
+            @Override
+            public boolean have(long change, boolean all) {
+                return isCopied(name, change, false) && (!all || isCopied(name, change, true));
+            }
+        };
+    }
+
+    private synchronized long change(String run) {
+        return changes.merge(run, 1L, Long::sum);
+    }
+
+    private synchronized boolean isCopied(String run, long change, boolean within) {
+        long now = nanoTime.getAsLong();
+        words.values().removeIf(word -> now - word.atNs() > SILENT_NS);
+        return words.entrySet().stream()
+                .filter(word -> word.getKey().run().equals(run) && word.getKey().within() == within)
+                .allMatch(word -> word.getValue().change() >= change);
+    }
+
+    /** While a run's folder is fetched from another node it is nothing to copy from. */
+    synchronized void catchesUp(String run, boolean now) {
+        if (now) {
+            catchingUp.add(run);
+        } else {
+            catchingUp.remove(run);
+        }
+    }
+
+    synchronized boolean isCatchingUp(String run) {
+        return catchingUp.contains(run);
+    }
+
+    /** Number of a run's last change; 0 before the first. */
+    synchronized long newest(String run) {
+        return changes.getOrDefault(run, 0L);
+    }
+
+    synchronized void copied(StandbyProtocol.Copied copied) {
+        Key key = new Key(copied.run(), copied.node(), copied.within());
+        if (copied.change() < 0) {
+            words.remove(key);
+        } else {
+            words.put(key, new Word(copied.change(), nanoTime.getAsLong()));
+        }
+    }
+}

@@ -1,0 +1,87 @@
+package org.steelworks.ops.transfer.standby;
+
+import java.io.IOException;
+import java.util.List;
+import java.util.stream.StreamSupport;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.ActorRefResolver;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.actor.typed.DispatcherSelector;
+import org.apache.pekko.cluster.MemberStatus;
+import org.apache.pekko.cluster.typed.Cluster;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.steelworks.ops.run.files.UploadId;
+import org.steelworks.ops.transfer.standby.UploadProtocol.Fetch;
+import org.steelworks.ops.transfer.standby.UploadProtocol.Fetched;
+import org.steelworks.ops.transfer.standby.UploadProtocol.ToHost;
+import org.steelworks.ops.transfer.upload.UploadCopies;
+import org.steelworks.ops.transfer.upload.UploadRefused;
+import org.steelworks.ops.transfer.upload.UploadStore;
+
+/**
+ * Copies uploads between the reachable control nodes, in any direction: a user may send one to a node that does not lead.
+ *
+ * @param own this node's {@link UploadHost}
+ */
+public record UploadPeers(ActorSystem<?> system, ActorRef<ToHost> own) implements UploadCopies {
+    private static final Logger LOG = LoggerFactory.getLogger(UploadPeers.class);
+
+    /** Starts this node's host. */
+    public static UploadPeers start(ActorSystem<?> system, UploadStore store) {
+        return new UploadPeers(
+                system, system.systemActorOf(UploadHost.create(store), UploadHost.NAME, DispatcherSelector.blocking()));
+    }
+
+    @Override
+    public boolean spread(UploadId upload) throws UploadRefused {
+        boolean everywhere = true;
+        for (ActorRef<ToHost> other : others()) {
+            try {
+                Fetched fetched =
+                        RemoteFolder.<ToHost, Fetched>ask(system, other, reply -> new Fetch(upload, own, reply));
+                if (!fetched.failure().isEmpty()) {
+                    throw new IOException(fetched.failure());
+                }
+                everywhere &= fetched.done();
+            } catch (IOException e) {
+                throw new UploadRefused(
+                        UploadRefused.Reason.UNAVAILABLE,
+                        "the control node " + other.path().address().hostPort() + " cannot copy the upload: "
+                                + e.getMessage(),
+                        "Try again, or ask an administrator to check that node");
+            }
+        }
+        return everywhere;
+    }
+
+    @Override
+    public void fetch(UploadId upload) {
+        for (ActorRef<ToHost> other : others()) {
+            try {
+                if (new RemoteUpload(system, other, upload, "", 0).hasMore()) {
+                    own.tell(new Fetch(upload, other, system.ignoreRef()));
+                    return;
+                }
+            } catch (IOException e) {
+                LOG.debug("{} does not provide upload {}", other.path().address(), upload.id(), e);
+            }
+        }
+    }
+
+    @Override
+    public void remove(UploadId upload) {
+        others().forEach(other -> other.tell(new UploadProtocol.Remove(upload)));
+    }
+
+    private List<ActorRef<ToHost>> others() {
+        Cluster cluster = Cluster.get(system);
+        return StreamSupport.stream(cluster.state().getMembers().spliterator(), false)
+                .filter(member -> member.hasRole("control") && member.status().equals(MemberStatus.up()))
+                .filter(member -> !member.address().equals(cluster.selfMember().address()))
+                .filter(member -> !cluster.state().getUnreachable().contains(member))
+                .map(member -> ActorRefResolver.get(system)
+                        .<ToHost>resolveActorRef(member.address() + "/system/" + UploadHost.NAME))
+                .toList();
+    }
+}

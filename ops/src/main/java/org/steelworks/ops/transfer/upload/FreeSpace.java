@@ -1,0 +1,30 @@
+package org.steelworks.ops.transfer.upload;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import org.steelworks.ops.platform.machine.ByteSize;
+import org.steelworks.ops.transfer.upload.UploadRefused.Reason;
+
+/** Keeps uploads from filling the disk, which the journal and checkpoints need too. */
+record FreeSpace(UploadSettings settings) {
+    private static final String HINT = "Remove uploads with steel uploads rm, or ask an administrator to free space";
+
+    /** Refuses unless so many more bytes fit. */
+    void require(long bytes) throws IOException {
+        long free = Files.getFileStore(settings.dir()).getUsableSpace();
+        if (bytes > 0 && free - bytes < settings.minFree()) {
+            throw new UploadRefused(
+                    Reason.DISK_FULL,
+                    "the upload needs " + ByteSize.text(bytes) + ", the cluster's disk has " + ByteSize.text(free)
+                            + " free, and steel.uploads.min-free reserves " + ByteSize.text(settings.minFree()),
+                    HINT);
+        }
+    }
+
+    /** The refusal for a disk that failed while an upload was written. */
+    static UploadRefused failed(IOException e) {
+        return e instanceof UploadRefused refused
+                ? refused
+                : new UploadRefused(Reason.DISK_FULL, "the cluster cannot store the upload: " + e, HINT);
+    }
+}

@@ -1,0 +1,77 @@
+package org.steelworks.ops.transfer.upload;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.security.MessageDigest;
+import org.steelworks.core.digest.Sha256;
+import org.steelworks.ops.transfer.upload.UploadRefused.Reason;
+
+/**
+ * One content on its way to the disk. A transfer that breaks off keeps what has arrived. Wrong content and a full disk
+ * empty the file.
+ *
+ * @param channel of the partial file, locked by the caller
+ */
+record IncomingFile(FileChannel channel, String sha256, long bytes, FreeSpace space) {
+    private static final long CHECK_SPACE_EVERY = 64 << 20;
+
+    /** Appends the rest of the content, checks the hash of the whole file and forces it to the disk. */
+    void complete(InputStream rest) throws IOException {
+        try {
+            // hashing the earlier part first would leave the connection idle, so a resumed file is read again
+            MessageDigest digest = channel.size() == 0 ? Sha256.digest() : null;
+            append(rest, digest);
+            String found = digest == null ? Sha256.of(channel, read -> {}) : Sha256.hex(digest);
+            if (!found.equals(sha256)) {
+                throw new UploadRefused(
+                        Reason.WRONG_CONTENT,
+                        "the bytes that arrived have the SHA-256 " + found + " instead of " + sha256
+                                + ", and were discarded",
+                        "If the file changed while it was sent, submit again");
+            }
+            channel.force(true);
+        } catch (IOException e) {
+            if (!(e instanceof UploadRefused refused && refused.reason() == Reason.BROKEN_OFF)) {
+                channel.truncate(0);
+            }
+            throw e;
+        }
+    }
+
+    private void append(InputStream rest, MessageDigest digest) throws IOException {
+        byte[] buffer = new byte[Sha256.BUFFER];
+        long position = channel.size();
+        long checkAt = position;
+        while (position < bytes) {
+            if (position >= checkAt) {
+                space.require(bytes - position);
+                checkAt = position + CHECK_SPACE_EVERY;
+            }
+            int read = read(rest, buffer, position);
+            if (digest != null) {
+                digest.update(buffer, 0, read);
+            }
+            for (ByteBuffer piece = ByteBuffer.wrap(buffer, 0, read); piece.hasRemaining(); ) {
+                position += channel.write(piece, position);
+            }
+        }
+    }
+
+    private int read(InputStream rest, byte[] buffer, long position) throws UploadRefused {
+        String why = "the body ended";
+        try {
+            int read = rest.read(buffer, 0, (int) Math.min(buffer.length, bytes - position));
+            if (read >= 0) {
+                return read;
+            }
+        } catch (IOException e) {
+            why = e.getMessage();
+        }
+        throw new UploadRefused(
+                Reason.BROKEN_OFF,
+                "the transfer was interrupted after " + position + " of " + bytes + " bytes: " + why,
+                "Send the rest from that offset");
+    }
+}

@@ -1,0 +1,170 @@
+package org.steelworks.ops.transfer.upload;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.InvalidPathException;
+import java.nio.file.Path;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import org.steelworks.core.digest.Sha256;
+import org.steelworks.ops.platform.machine.ByteSize;
+import org.steelworks.ops.transfer.upload.UploadRefused.Reason;
+
+/** The files of an upload, sorted by path. It can describe only regular files, so an upload never holds a link. */
+public record UploadManifest(List<Entry> files) {
+    /** Bounds the memory that one request takes. */
+    public static final int MAX_FILES = 20_000;
+
+    private static final int MAX_JSON = 8 << 20;
+    private static final int MAX_DEPTH = 16;
+    private static final int MAX_NAME = 255;
+    private static final int MAX_PATH = 1024;
+    /** No sum of sizes overflows. */
+    private static final long MAX_BYTES = 1L << 44;
+
+    /** Marks the folder of a run. Readers follow the paths in it, which would lead out of the upload. */
+    static final String RUN_RECIPE = "recipe.resolved.yaml";
+
+    private static final Pattern HASH = Pattern.compile("[0-9a-f]{64}");
+    private static final Pattern UNPRINTABLE = Pattern.compile("[\\p{Cc}\\p{Cs}]");
+    private static final ObjectMapper JSON = new ObjectMapper()
+            .enable(
+                    DeserializationFeature.FAIL_ON_MISSING_CREATOR_PROPERTIES,
+                    DeserializationFeature.FAIL_ON_NULL_CREATOR_PROPERTIES,
+                    DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES);
+
+    /** @param path relative to the upload's folder, with {@code /} between names */
+    public record Entry(String path, long bytes, String sha256) {}
+
+    /** Reads JSON and checks it. */
+    public static UploadManifest read(InputStream in) throws IOException {
+        byte[] json;
+        try {
+            json = in.readNBytes(MAX_JSON + 1);
+        } catch (IOException e) {
+            throw new UploadRefused(
+                    Reason.BROKEN_OFF, "the list of files was truncated: " + e.getMessage(), "Send it again");
+        }
+        if (json.length > MAX_JSON) {
+            throw invalid("the list of files is larger than " + ByteSize.text(MAX_JSON), "Send fewer, larger files");
+        }
+        try {
+            UploadManifest given = JSON.readValue(json, UploadManifest.class);
+            return of(given == null ? List.of() : given.files());
+        } catch (JsonProcessingException e) {
+            throw invalid(
+                    "the list of files cannot be read: " + e.getOriginalMessage(),
+                    "Send {\"files\": [{\"path\": ..., \"bytes\": ..., \"sha256\": ...}]}");
+        }
+    }
+
+    /** Checks and sorts the files. */
+    public static UploadManifest of(List<Entry> files) throws UploadRefused {
+        if (files.isEmpty() || files.size() > MAX_FILES) {
+            throw invalid("the upload has " + files.size() + " files", "Send 1 to " + MAX_FILES + " files");
+        }
+        Set<String> paths = new HashSet<>();
+        Map<String, Long> sizes = new HashMap<>();
+        for (Entry file : files) {
+            if (file == null || !HASH.matcher(file.sha256()).matches()) {
+                throw invalid("a file has no valid sha256", "Give 64 lowercase hexadecimal digits");
+            }
+            checkPath(file.path());
+            Long sameHash = sizes.put(file.sha256(), file.bytes());
+            if (file.bytes() < 0 || file.bytes() > MAX_BYTES || (sameHash != null && sameHash != file.bytes())) {
+                throw invalid(file.path() + " cannot have " + file.bytes() + " bytes", "Give the size of the file");
+            }
+            if (!paths.add(file.path())) {
+                throw invalid(file.path() + " is listed twice", "List each file once");
+            }
+        }
+        for (String path : paths) {
+            for (int slash = path.indexOf('/'); slash > 0; slash = path.indexOf('/', slash + 1)) {
+                if (paths.contains(path.substring(0, slash))) {
+                    throw invalid(path.substring(0, slash) + " is both a file and a folder", "List only files");
+                }
+            }
+        }
+        return new UploadManifest(
+                files.stream().sorted(Comparator.comparing(Entry::path)).toList());
+    }
+
+    static void checkPath(String path) throws UploadRefused {
+        String shown = "the path '" + UNPRINTABLE.matcher(path).replaceAll("?") + "'";
+        String[] names = path.split("/", -1);
+        if (length(path) > MAX_PATH || names.length > MAX_DEPTH) {
+            throw invalid(
+                    "a path is longer than " + MAX_PATH + " bytes or has more than " + MAX_DEPTH + " levels",
+                    "Use shorter paths");
+        }
+        for (String name : names) {
+            if (name.isEmpty() || name.equals(".") || name.equals("..")) {
+                throw invalid(shown + " is absolute, or has '..', '.' or an empty name", "Give a plain relative path");
+            }
+            if (length(name) > MAX_NAME || UNPRINTABLE.matcher(name).find()) {
+                throw invalid(shown + " has a control character or a name over " + MAX_NAME + " bytes", "Rename it");
+            }
+            if (name.equals(RUN_RECIPE)) {
+                throw invalid(shown + " belongs to a run, and runs cannot be uploaded", "Leave that file out");
+            }
+        }
+        try {
+            var unused = Path.of(path);
+        } catch (InvalidPathException e) {
+            throw invalid(shown + " cannot be stored: " + e.getReason(), "Rename it, or use a UTF-8 locale");
+        }
+    }
+
+    private static int length(String text) {
+        return text.getBytes(StandardCharsets.UTF_8).length;
+    }
+
+    private static UploadRefused invalid(String detail, String hint) {
+        return new UploadRefused(Reason.INVALID, detail, hint);
+    }
+
+    /** Depends on the paths and contents alone. */
+    public String id() {
+        return Sha256.of(files.stream()
+                        .map(file -> file.sha256() + " " + file.bytes() + " " + file.path() + "\n")
+                        .collect(Collectors.joining()))
+                .substring(0, 32);
+    }
+
+    /** The first file with each content. */
+    public List<Entry> distinct() {
+        Set<String> seen = new HashSet<>();
+        return files.stream().filter(file -> seen.add(file.sha256())).toList();
+    }
+
+    public Optional<Entry> entry(String path) {
+        int index = Collections.binarySearch(files, new Entry(path, 0, ""), Comparator.comparing(Entry::path));
+        return index < 0 ? Optional.empty() : Optional.of(files.get(index));
+    }
+
+    /** The size of all distinct contents. */
+    public long bytes() {
+        return distinct().stream().mapToLong(Entry::bytes).sum();
+    }
+
+    /** The first name of the first path: the file or folder that {@code steel submit} sent. */
+    public String name() {
+        return files.get(0).path().split("/", 2)[0];
+    }
+
+    public byte[] json() throws IOException {
+        return JSON.writeValueAsBytes(this);
+    }
+}

@@ -1,0 +1,35 @@
+package org.steelworks.ops.transfer.upload;
+
+import java.io.IOException;
+
+/** An upload is refused. The message says why, and {@link #hint} says what to do. */
+public final class UploadRefused extends IOException {
+    /** Why. */
+    public enum Reason {
+        INVALID,
+        UNKNOWN,
+        QUOTA,
+        DISK_FULL,
+        WRONG_CONTENT,
+        CONFLICT,
+        BROKEN_OFF,
+        UNAVAILABLE
+    }
+
+    private final Reason reason;
+    private final String hint;
+
+    public UploadRefused(Reason reason, String detail, String hint) {
+        super(detail);
+        this.reason = reason;
+        this.hint = hint;
+    }
+
+    public Reason reason() {
+        return reason;
+    }
+
+    public String hint() {
+        return hint;
+    }
+}

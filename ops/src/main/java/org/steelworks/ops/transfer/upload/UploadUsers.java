@@ -1,0 +1,102 @@
+package org.steelworks.ops.transfer.upload;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletionException;
+import java.util.function.Function;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.actor.typed.javadsl.AskPattern;
+import org.steelworks.core.id.JobId;
+import org.steelworks.core.job.JobAnswer;
+import org.steelworks.core.job.JobScheduler;
+import org.steelworks.core.job.JobState;
+import org.steelworks.core.job.JobView;
+import org.steelworks.core.recipe.KeptInputs;
+import org.steelworks.ops.run.files.FolderRecipe;
+import org.steelworks.ops.run.files.RunDataFile;
+import org.steelworks.ops.run.files.UploadId;
+import org.steelworks.ops.transfer.upload.UploadRefused.Reason;
+
+/**
+ * Finds the jobs that still need uploads: those that have not succeeded, and that name an upload in their recipe or in the
+ * data that was added to them. It reads the journal's state, so the answer holds across restarts. Blocks.
+ */
+public record UploadUsers(ActorSystem<?> system, ActorRef<JobScheduler.Command> scheduler) {
+    private static final Duration PATIENCE = Duration.ofSeconds(10);
+    private static final int PAGE = 200;
+
+    /** @throws IOException if the answer would be incomplete */
+    public Map<UploadId, List<JobId>> find() throws IOException {
+        Map<UploadId, List<JobId>> users = new HashMap<>();
+        Optional<JobId> next = Optional.empty();
+        do {
+            JobId after = next.orElse(null);
+            JobAnswer answer = ask(replyTo -> new JobScheduler.ListJobs(after, PAGE, replyTo));
+            if (!(answer instanceof JobAnswer.Listed page)) {
+                throw unavailable();
+            }
+            for (JobView job : page.jobs()) {
+                Set<UploadId> needed = job.state() == JobState.SUCCEEDED ? uncopiedStart(job) : namedBy(job);
+                needed.forEach(upload -> users.computeIfAbsent(upload, first -> new ArrayList<>())
+                        .add(job.id()));
+            }
+            next = Optional.ofNullable(page.next()).map(JobId::new);
+        } while (next.isPresent());
+        return users;
+    }
+
+    /** A finished run of an earlier release has no copy of its starting weights, so it still needs their upload. */
+    private static Set<UploadId> uncopiedStart(JobView job) throws IOException {
+        Path run = Path.of(job.dir());
+        if (!job.trains() || Files.exists(run.resolve(KeptInputs.START))) {
+            return Set.of();
+        }
+        return UploadId.in(FolderRecipe.recorded(run)
+                .lines()
+                .filter(line -> line.startsWith("  init: "))
+                .findFirst()
+                .orElse(""));
+    }
+
+    private Set<UploadId> namedBy(JobView job) throws IOException {
+        Set<UploadId> named = new HashSet<>();
+        JobAnswer answer = ask(replyTo -> new JobScheduler.GetRecipe(job.id(), replyTo));
+        if (answer instanceof JobAnswer.RecipeText recipe) {
+            named.addAll(UploadId.in(recipe.text()));
+        } else if (!(answer instanceof JobAnswer.Refused refused && refused.cause() == JobAnswer.Cause.NOT_FOUND)) {
+            throw unavailable();
+        }
+        Path added = Path.of(job.dir(), RunDataFile.FILE);
+        if (Files.isRegularFile(added)) {
+            named.addAll(UploadId.in(new String(Files.readAllBytes(added), StandardCharsets.UTF_8)));
+        }
+        return named;
+    }
+
+    private JobAnswer ask(Function<ActorRef<JobAnswer>, JobScheduler.Command> question) throws UploadRefused {
+        try {
+            return AskPattern.<JobScheduler.Command, JobAnswer>ask(
+                            scheduler, question::apply, PATIENCE, system.scheduler())
+                    .toCompletableFuture()
+                    .join();
+        } catch (CompletionException e) {
+            throw unavailable();
+        }
+    }
+
+    private static UploadRefused unavailable() {
+        return new UploadRefused(
+                Reason.UNAVAILABLE, "the job scheduler cannot say now which jobs need uploads", "Try again later");
+    }
+}

@@ -1,0 +1,55 @@
+package org.steelworks.ops.transfer.upload;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.actor.typed.DispatcherSelector;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.steelworks.ops.run.files.UploadId;
+
+/** The uploads of a control node: its store, the jobs that need them, and the copies on other control nodes. */
+public record Uploads(UploadStore store, UploadUsers users, UploadCopies copies) {
+    private static final Logger LOG = LoggerFactory.getLogger(Uploads.class);
+    private static final Duration FIRST_AFTER = Duration.ofSeconds(10);
+    private static final Duration EVERY = Duration.ofSeconds(30);
+
+    /** Repeats the sweep until the actor system ends. */
+    public void sweepRegularly() {
+        ActorSystem<?> system = users.system();
+        system.scheduler()
+                .scheduleWithFixedDelay(
+                        FIRST_AFTER, EVERY, this::sweep, system.dispatchers().lookup(DispatcherSelector.blocking()));
+    }
+
+    /**
+     * Keeps the uploads that jobs need, fetches those that this node missed while it was away, and lets the others expire. Removes
+     * nothing while the scheduler does not answer. Blocks.
+     */
+    public void sweep() {
+        try {
+            List<UploadId> stored = store.all();
+            if (stored.isEmpty() && copies.equals(UploadCopies.NONE)) {
+                return;
+            }
+            Set<UploadId> needed = users.find().keySet();
+            for (UploadId upload : needed) {
+                if (!store.use(upload)) {
+                    copies.fetch(upload);
+                }
+            }
+            for (UploadId upload : stored) {
+                if (!needed.contains(upload) && store.expire(upload)) {
+                    LOG.info("Upload {}/{} expired and was removed", upload.space(), upload.id());
+                }
+            }
+        } catch (UploadRefused e) {
+            // the status reports a scheduler that does not answer
+            LOG.debug("The check for expired uploads is postponed", e);
+        } catch (IOException | RuntimeException e) {
+            LOG.warn("The check for expired uploads failed and will be repeated: {}", e.toString());
+        }
+    }
+}

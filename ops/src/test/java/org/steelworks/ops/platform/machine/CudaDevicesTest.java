@@ -1,0 +1,59 @@
+package org.steelworks.ops.platform.machine;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class CudaDevicesTest {
+    @TempDir
+    private Path files;
+
+    @Test
+    void shouldGiveSlotsTheDevicesInTurn() throws IOException {
+        for (String name : new String[] {"nvidia0", "nvidia1", "nvidiactl", "nvidia-uvm", "null"}) {
+            Files.createFile(files.resolve(name));
+        }
+
+        CudaDevices devices = CudaDevices.of(null, files, files.resolve("gpus"));
+
+        assertThat(devices.names()).containsExactly("0", "1");
+        assertThat(devices.environment(0)).containsEntry("CUDA_VISIBLE_DEVICES", "0");
+        assertThat(devices.environment(3)).containsEntry("CUDA_VISIBLE_DEVICES", "1");
+    }
+
+    @Test
+    void shouldNameDevicesByUuidWhereTheDriverTellsAll() throws IOException {
+        Path gpus = files.resolve("gpus");
+        for (int minor : new int[] {10, 2, 5}) {
+            Files.writeString(
+                    Files.createDirectories(gpus.resolve("0000:" + minor)).resolve("information"),
+                    "Model: \t\t Some GPU\nGPU UUID: \t GPU-" + minor + "a-ff\nDevice Minor: \t " + minor + "\n");
+        }
+        Files.createFile(files.resolve("nvidia10"));
+        Files.createFile(files.resolve("nvidia2"));
+
+        assertThat(CudaDevices.of(null, files, gpus).names()).containsExactly("GPU-2a-ff", "GPU-10a-ff");
+        Files.createFile(files.resolve("nvidia3"));
+        assertThat(CudaDevices.of(null, files, gpus).names()).containsExactly("0", "1", "2");
+    }
+
+    @Test
+    void shouldKeepToTheDevicesThatTheNodeMaySee() {
+        CudaDevices devices = CudaDevices.of("3, GPU-5a", files, files.resolve("gpus"));
+
+        assertThat(devices.environment(1)).containsEntry("CUDA_VISIBLE_DEVICES", "GPU-5a");
+        assertThat(devices.environment(2)).containsEntry("CUDA_VISIBLE_DEVICES", "3");
+    }
+
+    @Test
+    void shouldLeaveTheEnvironmentAloneWhereThereIsNoDevice() {
+        assertThat(CudaDevices.of(null, files, files.resolve("gpus")).environment(0))
+                .isEmpty();
+        assertThat(CudaDevices.of("", files, files.resolve("gpus")).environment(0))
+                .isEmpty();
+    }
+}

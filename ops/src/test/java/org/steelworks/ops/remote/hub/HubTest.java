@@ -1,0 +1,452 @@
+package org.steelworks.ops.remote.hub;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.steelworks.ops.remote.hub.LocalHub.FIRST;
+import static org.steelworks.ops.remote.hub.LocalHub.NAME;
+import static org.steelworks.ops.remote.hub.LocalHub.SECOND;
+import static org.steelworks.ops.remote.hub.LocalHub.WEIGHTS;
+
+import java.io.File;
+import java.io.IOException;
+import java.io.RandomAccessFile;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.assertj.core.api.AbstractThrowableAssert;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.steelworks.core.hub.HubException;
+import org.steelworks.core.hub.HubName;
+import org.steelworks.core.hub.HubPart;
+import org.steelworks.ops.remote.hub.LocalHub.Seen;
+import org.steelworks.ops.remote.hub.LocalHub.Style;
+
+@Timeout(60)
+class HubTest {
+    @TempDir
+    Path folder;
+
+    private final List<String> notes = new CopyOnWriteArrayList<>();
+    private LocalHub server;
+    private Map<String, byte[]> files;
+    private byte[] weights;
+    private Path repository;
+    private Path partial;
+
+    @BeforeEach
+    void start() throws IOException {
+        server = new LocalHub();
+        files = LocalHub.tinyModel(folder.resolve("model"));
+        weights = files.get(WEIGHTS);
+        server.push("main", FIRST, files);
+        repository = folder.resolve("home/hub/models--acme--tiny");
+        partial = repository.resolve("blobs/" + LocalHub.checksum(WEIGHTS, weights) + ".incomplete");
+    }
+
+    @AfterEach
+    void stop() {
+        server.close();
+    }
+
+    private Hub hub(String... variables) {
+        return new Hub(server.settings(folder.resolve("home"), variables), new HubProgress() {
+            @Override
+            public void note(String sentence) {
+                notes.add(sentence);
+            }
+        });
+    }
+
+    private Path fetch(String name, String... variables) throws HubException {
+        return hub(variables).fetch(HubName.parse(name).orElseThrow(), HubPart.MODEL);
+    }
+
+    private AbstractThrowableAssert<?, ?> refused(String name, String... variables) {
+        return assertThatThrownBy(() -> fetch(name, variables)).isInstanceOf(HubException.class);
+    }
+
+    private void assertComplete(Path snapshot) {
+        assertThat(snapshot.toFile().list()).containsExactlyInAnyOrderElementsOf(files.keySet());
+        files.forEach((name, bytes) -> assertThat(snapshot.resolve(name)).hasBinaryContent(bytes));
+    }
+
+    private File[] partialFiles() {
+        return partial.getParent().toFile().listFiles((parent, name) -> name.endsWith(".incomplete"));
+    }
+
+    private Path lockOfWeights() {
+        return folder.resolve("home/hub/.locks/models--acme--tiny/" + LocalHub.checksum(WEIGHTS, weights) + ".lock");
+    }
+
+    private List<String> rangesOfWeights() {
+        return server.downloads().stream().filter(Seen::cdn).map(Seen::range).toList();
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"LISTING", "HEADERS", "TREE"})
+    void fillsTheCacheOfHuggingFaceHubWithModelFilesOnly(Style style) throws IOException {
+        server.style = style;
+        files.put("special_tokens_map.json", "{}\n".getBytes(UTF_8));
+        for (String licence : List.of("README.md", "LICENSE.txt", "USE_POLICY.md")) {
+            files.put(licence, licence.getBytes(UTF_8));
+        }
+        Map<String, byte[]> all = new TreeMap<>(files);
+        for (String other : List.of(
+                "modeling.py",
+                "license.py",
+                "../LICENSE",
+                "pytorch_model.bin",
+                "consolidated.safetensors",
+                "../out.json")) {
+            all.put(other, other.getBytes(UTF_8));
+        }
+        server.push("main", FIRST, all);
+
+        Path snapshot = fetch(NAME);
+
+        assertThat(snapshot).isEqualTo(repository.resolve("snapshots/" + FIRST));
+        assertComplete(snapshot);
+        // the id is that of: echo '{}' | git hash-object --stdin
+        assertThat(Files.readSymbolicLink(snapshot.resolve("special_tokens_map.json")))
+                .hasToString("../../blobs/0967ef424bce6791893e9a57bb952f80fd536e93");
+        assertThat(repository.resolve("refs/main")).hasBinaryContent(FIRST.getBytes(UTF_8));
+        fetch(NAME);
+        assertThat(server.downloads()).hasSameSizeAs(files.keySet());
+    }
+
+    @Test
+    void aTokenizerOrConfigurationComesWithoutWeights() throws IOException {
+        HubName name = HubName.parse(NAME).orElseThrow();
+        assertThat(hub().fetch(name, HubPart.CONFIG).toFile().list()).containsExactly("config.json");
+        assertThat(hub().fetch(name, HubPart.TOKENIZER).toFile().list())
+                .containsExactlyInAnyOrder("config.json", "vocab.json", "merges.txt", "tokenizer_config.json");
+        refused(NAME, "HF_HUB_OFFLINE", "1").hasMessageContainingAll("no complete copy", "unset HF_HUB_OFFLINE");
+    }
+
+    @Test
+    void fetchesTheShardsThatTheIndexNames() throws IOException {
+        files.remove(WEIGHTS);
+        files.put("a.safetensors", weights);
+        files.put("b.safetensors", new byte[] {1});
+        files.put(
+                RepositoryFiles.INDEX,
+                "{\"weight_map\": {\"x\": \"a.safetensors\", \"y\": \"b.safetensors\"}}".getBytes(UTF_8));
+        server.push("refs/pr/7", SECOND, files);
+        assertComplete(fetch(NAME + "@refs/pr/7"));
+        assertThat(repository.resolve("refs/refs/pr/7")).hasContent(SECOND);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"../../x.safetensors", "sub/x.safetensors", "run.py"})
+    void anIndexNamesNothingButWeightsBesideIt(String name) {
+        files.put(name, weights);
+        files.put(RepositoryFiles.INDEX, ("{\"weight_map\": {\"x\": \"" + name + "\"}}").getBytes(UTF_8));
+        server.push("main", FIRST, files);
+        refused(NAME).hasMessageContaining("must name only safetensors files");
+        assertThat(server.seen).noneMatch(request -> request.path().endsWith(name));
+    }
+
+    @Test
+    void aCachedCommitNeedsNoRequestAndABranchFallsBackToIt() throws IOException {
+        Path first = fetch(NAME);
+        server.seen.clear();
+        assertThat(fetch(NAME + "@" + FIRST)).isEqualTo(first);
+        assertThat(fetch(NAME, "HF_HUB_OFFLINE", "true")).isEqualTo(first);
+        assertThat(server.seen).isEmpty();
+
+        files.put("generation_config.json", "{}".getBytes(UTF_8));
+        server.push("main", SECOND, files);
+        Path second = fetch(NAME);
+        assertComplete(second);
+        assertThat(server.downloads()).hasSize(1);
+
+        server.close();
+        assertThat(fetch(NAME)).isEqualTo(second);
+        assertThat(notes).singleElement().asString().contains("Using the cached " + NAME + "@" + SECOND);
+        refused("acme/other").hasMessageContainingAll("cannot be reached at 127.0.0.1", "HF_ENDPOINT");
+    }
+
+    @Test
+    void theTokenStaysWithTheHub() throws IOException {
+        Files.writeString(Files.createDirectories(folder.resolve("home")).resolve("token"), "stored\n");
+        fetch(NAME);
+        assertThat(server.seen).anyMatch(Seen::cdn).allSatisfy(one -> assertThat(one.authorization())
+                .isEqualTo(one.cdn() ? null : "Bearer stored"));
+        server.seen.clear();
+        fetch(NAME, "HF_TOKEN", "given");
+        assertThat(server.seen).extracting(Seen::authorization).containsExactly("Bearer given");
+        refused("acme/other", "HF_TOKEN", "se\ncret").hasMessageNotContaining("cret");
+    }
+
+    @Test
+    void saysWhyARepositoryCannotBeRead() {
+        refused("acme/tinny").hasMessageContainingAll("no public model", "check the spelling", "set HF_TOKEN");
+        refused(NAME + "@v9").hasMessageContaining("has no revision v9");
+        refused(NAME, "HF_ENDPOINT", "mirror.example").hasMessageContaining("HF_ENDPOINT is not an http");
+        server.style = Style.NOWHERE;
+        refused(NAME).hasMessageContaining("cannot be verified");
+        server.style = Style.LISTING;
+        server.fault = exchange -> exchange.getRequestURI().getPath().contains("/resolve/")
+                && LocalHub.refuse(exchange, 401, "X-Error-Code", "GatedRepo");
+        refused(NAME).hasMessageContainingAll("is gated", "request access", "HF_TOKEN");
+        server.fault = exchange -> LocalHub.send(exchange, "<html>Log in</html>".getBytes(UTF_8), 99);
+        refused(NAME).hasMessageContaining("does not answer like a Hugging Face hub");
+        server.fault = exchange -> LocalHub.refuse(exchange, 302, "Location", "/again");
+        refused(NAME).hasMessageContaining("redirects in a circle");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"pytorch_model.bin, only as PyTorch .bin", "tiny.Q4.gguf, GGUF", "adapter_config.json, an adapter"})
+    void refusesOtherWeightsBeforeAnyDownload(String name, String reason) {
+        files.put(name, files.remove(WEIGHTS));
+        server.push("main", FIRST, files);
+        refused(NAME).hasMessageContaining(reason);
+        assertThat(server.downloads()).isEmpty();
+    }
+
+    @Test
+    void fetchesAnAdapterOnlyForThoseWhoTakeOne() throws HubException {
+        files.put("adapter_model.safetensors", files.remove(WEIGHTS));
+        files.put("adapter_config.json", "{}".getBytes(UTF_8));
+        server.push("main", FIRST, files);
+
+        assertComplete(hub().fetchModelOrAdapter(HubName.parse(NAME).orElseThrow()));
+        assertComplete(hub("HF_HUB_OFFLINE", "1")
+                .fetchModelOrAdapter(HubName.parse(NAME).orElseThrow()));
+        refused(NAME).hasMessageContaining("an adapter");
+    }
+
+    @Test
+    void refusesAnUnsupportedModelBeforeItsWeights() {
+        files.put("config.json", "{\"model_type\": \"bert\"}".getBytes(UTF_8));
+        server.push("main", FIRST, files);
+        refused(NAME).hasMessageContaining("config.json");
+        assertThat(rangesOfWeights()).isEmpty();
+    }
+
+    @Test
+    void waitsOutARateLimitOrSaysHowLongItLasts() throws IOException {
+        server.fault = exchange -> LocalHub.refuse(exchange, 429, "Retry-After", "0");
+        refused(NAME).hasMessageContainingAll("HTTP 429", "try again later", "HF_TOKEN");
+        server.fault = exchange -> LocalHub.refuse(exchange, 429, "Retry-After", "900");
+        refused(NAME).hasMessageContaining("try again in 900 s");
+        server.fault = exchange -> LocalHub.refuse(exchange, 429, "RateLimit", "\"api\";r=0;t=600, \"day\";r=5;t=9000");
+        refused(NAME).hasMessageContaining("try again in 601 s");
+        AtomicInteger requests = new AtomicInteger();
+        server.fault =
+                exchange -> requests.getAndIncrement() % 3 == 0 && LocalHub.refuse(exchange, 429, "Retry-After", "0");
+        assertComplete(fetch(NAME));
+    }
+
+    @Test
+    void resumesAsOftenAsThereIsProgress() throws IOException {
+        int piece = weights.length / 12 + 1;
+        server.fault = exchange -> server.asksForWeights(exchange) && LocalHub.send(exchange, weights, piece);
+        assertComplete(fetch(NAME));
+        assertThat(rangesOfWeights()).hasSize(12).startsWith(null, "bytes=" + piece + "-");
+    }
+
+    @Test
+    void findsAStalledConnection() throws IOException {
+        server.fault = exchange -> {
+            if (!server.asksForWeights(exchange) || exchange.getRequestHeaders().containsKey("Range")) {
+                return false;
+            }
+            LocalHub.send(exchange, weights, 1000);
+            new CountDownLatch(1).await();
+            return true;
+        };
+        assertComplete(fetch(NAME, "HF_HUB_DOWNLOAD_TIMEOUT", "1"));
+        assertThat(rangesOfWeights()).contains("bytes=1000-");
+    }
+
+    @Test
+    void aPartialFileIsKeptButNeverUsed() throws IOException {
+        server.fault = exchange -> server.asksForWeights(exchange)
+                && LocalHub.send(exchange, weights, exchange.getRequestHeaders().containsKey("Range") ? 0 : 1000);
+        refused(NAME).hasMessageContainingAll("broke during the download of " + WEIGHTS, "run the command again");
+        assertThat(partialFiles()).extracting(File::length).containsExactly(1000L);
+        refused(NAME);
+        assertThat(partialFiles()).hasSize(1);
+        refused(NAME + "@" + FIRST, "HF_HUB_OFFLINE", "1").hasMessageContaining("no complete copy");
+
+        server.fault = exchange -> false;
+        server.seen.clear();
+        assertComplete(fetch(NAME));
+        assertThat(rangesOfWeights()).containsExactly("bytes=1000-");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void startsAgainWhereThePartialFileIsWrongOrRangesAreIgnored(boolean ignoresRanges) throws IOException {
+        Files.createDirectories(partial.getParent());
+        Files.write(partial, new byte[1000]);
+        server.fault = exchange -> {
+            if (ignoresRanges && server.asksForWeights(exchange)) {
+                exchange.sendResponseHeaders(200, weights.length);
+                exchange.getResponseBody().write(weights);
+                return true;
+            }
+            return false;
+        };
+        assertComplete(fetch(NAME));
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 5})
+    void discardsBytesWithAnotherChecksumOrSize(int extra) {
+        byte[] wrong = Arrays.copyOf(weights, weights.length + extra);
+        wrong[wrong.length - 1]++;
+        server.fault = exchange -> server.asksForWeights(exchange) && LocalHub.send(exchange, wrong, wrong.length);
+        refused(NAME).hasMessageContaining("another size or checksum");
+        assertThat(partialFiles()).isEmpty();
+        assertThat(repository.resolve("snapshots/" + FIRST + "/" + WEIGHTS)).doesNotExist();
+    }
+
+    @Test
+    void saysThatTheCacheIsUnwritableOrFull() throws IOException {
+        Files.createDirectories(partial.resolveSibling(LocalHub.checksum(WEIGHTS, weights)));
+        refused(NAME).hasMessageContainingAll("cannot be written", "Is a directory", "HF_HOME");
+
+        server.style = Style.HEADERS;
+        server.fault = exchange -> {
+            exchange.getResponseHeaders().add("X-Linked-Etag", "a".repeat(64));
+            return exchange.getRequestMethod().equals("HEAD")
+                    && LocalHub.refuse(exchange, 302, "X-Linked-Size", "9000000000000000");
+        };
+        refused(NAME).hasMessageContainingAll("needs 9000000.00 GB", "free some space");
+    }
+
+    @Test
+    void twoDownloadsOfOneModelFetchEachFileOnce() throws Exception {
+        CountDownLatch go = new CountDownLatch(1);
+        server.fault = exchange -> {
+            if (server.asksForWeights(exchange)) {
+                go.await();
+            }
+            return false;
+        };
+        FutureTask<Path> one = new FutureTask<>(() -> fetch(NAME));
+        FutureTask<Path> other = new FutureTask<>(() -> fetch(NAME));
+        new Thread(one).start();
+        new Thread(other).start();
+        Awaitility.await().until(() -> notes.contains("Waiting for another process that downloads " + WEIGHTS));
+        go.countDown();
+        assertComplete(one.get());
+        assertComplete(other.get());
+        assertThat(server.downloads()).hasSameSizeAs(files.keySet());
+    }
+
+    @Test
+    void respectsTheLockOfAnotherProgram() throws Exception {
+        Path lock = lockOfWeights();
+        Files.createDirectories(lock.getParent());
+        Process holder = new ProcessBuilder("flock", lock.toString(), "sh", "-c", "echo; cat").start();
+        try {
+            assertThat(holder.getInputStream().read()).isEqualTo('\n');
+            assertThat(BlobLock.tryTake(lock)).isEmpty();
+        } finally {
+            holder.getOutputStream().close();
+            holder.waitFor();
+        }
+        assertComplete(fetch(NAME));
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "HOME, /u, /u/.cache/huggingface/hub",
+        "XDG_CACHE_HOME, /x, /x/huggingface/hub",
+        "HF_HOME, ~/hf, /home/u/hf/hub",
+        "HF_HOME, $HOME/hf, /home/u/hf/hub",
+        "HF_HUB_CACHE, ${HOME}2/$UNSET, /home/u2/$UNSET",
+        "HF_HUB_CACHE, /c, /c"
+    })
+    void findsTheCacheWhereHuggingFaceHubDoes(String variable, String value, String cache) {
+        Map<String, String> variables = new TreeMap<>(Map.of("HOME", "/home/u"));
+        variables.put(variable, value);
+        assertThat(new HubSettings(variables, null).cache()).hasToString(cache);
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {"model", "./a/b", "../b", "/a/b", "a/b/c", "a/c.json", "a--b/c", "a/b@../x", "a/b@", "a/b c"})
+    void otherTextsArePaths(String text) {
+        assertThat(HubName.parse(text)).isEmpty();
+    }
+
+    @Test
+    void waitsForAWholeWindowOfTheRateLimit() throws InterruptedException {
+        server.fault = exchange -> LocalHub.refuse(exchange, 429, "RateLimit", "\"api\";r=0;t=300");
+        FutureTask<Path> download = new FutureTask<>(() -> fetch(NAME));
+        Thread thread = new Thread(download);
+        thread.start();
+        Awaitility.await().until(() -> !notes.isEmpty() || download.isDone());
+        thread.interrupt();
+        thread.join();
+        assertThat(notes).singleElement().asString().endsWith("trying again in 301 s");
+        assertThatThrownBy(download::get).hasMessageContaining("the download was stopped");
+    }
+
+    @Test
+    void sendsNoTokenAfterTheUserOptedOut() throws IOException {
+        String[] variables = {"HF_TOKEN", "given", "HF_HUB_DISABLE_IMPLICIT_TOKEN", "1"};
+        fetch(NAME, variables);
+        assertThat(server.seen).extracting(Seen::authorization).containsOnlyNulls();
+        refused("acme/private", variables).hasMessageContaining("unset HF_HUB_DISABLE_IMPLICIT_TOKEN");
+    }
+
+    @Test
+    void anotherWriterCannotTruncateAVerifiedFile() throws IOException {
+        Files.createDirectories(partial.getParent());
+        try (RandomAccessFile other = new RandomAccessFile(partial.toFile(), "rw")) {
+            other.write(weights, 0, 1000);
+            Path snapshot = fetch(NAME);
+            other.setLength(0);
+            assertComplete(snapshot);
+        }
+        assertThat(rangesOfWeights()).containsExactly("bytes=1000-");
+        assertThat(partialFiles()).isEmpty();
+    }
+
+    @Test
+    void twoDownloadsSucceedWhereTheLockExcludesNobody() throws Exception {
+        FutureTask<Path> other = new FutureTask<>(() -> fetch(NAME));
+        AtomicInteger requests = new AtomicInteger();
+        server.fault = exchange -> {
+            if (!server.asksForWeights(exchange) || requests.getAndIncrement() > 0) {
+                return false;
+            }
+            Files.delete(lockOfWeights());
+            other.run();
+            return LocalHub.send(exchange, new byte[weights.length], weights.length);
+        };
+        assertComplete(fetch(NAME));
+        assertComplete(other.get());
+        assertThat(partialFiles()).isEmpty();
+    }
+
+    @Test
+    void theGroupCanOpenALock() throws IOException {
+        fetch(NAME);
+        assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(lockOfWeights())))
+                .isEqualTo("rw-rw-r--");
+    }
+}

@@ -1,0 +1,251 @@
+package org.steelworks.ops.remote.hub;
+
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.sun.net.httpserver.HttpExchange;
+import com.sun.net.httpserver.HttpServer;
+import com.sun.net.httpserver.HttpsConfigurator;
+import com.sun.net.httpserver.HttpsServer;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import javax.net.ssl.SSLContext;
+import org.steelworks.ops.cli.TinyModel;
+
+/** A hub on loopback with the one repository {@link #NAME}, and on a second port the CDN to which it redirects. */
+public final class LocalHub implements AutoCloseable {
+    public static final String NAME = "acme/tiny";
+    public static final String FIRST = "1".repeat(40);
+    public static final String SECOND = "2".repeat(40);
+    public static final String WEIGHTS = "model.safetensors";
+
+    private static final Pattern API = Pattern.compile("/api/models/acme/tiny/(revision|tree)/([^/]+)");
+    private static final Pattern FILE = Pattern.compile("/acme/tiny/resolve/([^/]+)/(.+)");
+
+    /** Where a server states sizes and checksums. */
+    public enum Style {
+        LISTING,
+        HEADERS,
+        TREE,
+        NOWHERE
+    }
+
+    /** Answers a request in the hub's place, and says whether it did. */
+    public interface Fault {
+        boolean answer(HttpExchange exchange) throws IOException, InterruptedException;
+    }
+
+    /** A request that arrived; a missing header is null. */
+    public record Seen(boolean cdn, String method, String path, String range, String authorization) {}
+
+    public final List<Seen> seen = new CopyOnWriteArrayList<>();
+    public volatile Style style = Style.LISTING;
+    public volatile Fault fault = exchange -> false;
+
+    private final Map<String, Map<String, byte[]>> commits = new ConcurrentHashMap<>();
+    private final Map<String, String> refs = new ConcurrentHashMap<>();
+    private final ExecutorService threads = Executors.newCachedThreadPool();
+    private final HttpServer hub;
+    private final HttpServer cdn;
+
+    public LocalHub() throws IOException {
+        this(null);
+    }
+
+    /** @param tls null for plain HTTP */
+    LocalHub(SSLContext tls) throws IOException {
+        hub = serve(tls, false);
+        cdn = serve(tls, true);
+    }
+
+    private HttpServer serve(SSLContext tls, boolean isCdn) throws IOException {
+        InetSocketAddress any = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
+        HttpServer server = tls == null ? HttpServer.create(any, 0) : HttpsServer.create(any, 0);
+        if (server instanceof HttpsServer secure) {
+            secure.setHttpsConfigurator(new HttpsConfigurator(tls));
+        }
+        server.createContext("/", exchange -> handle(exchange, isCdn));
+        server.setExecutor(threads);
+        server.start();
+        return server;
+    }
+
+    /** The files of {@link TinyModel}, which it writes into a folder. */
+    public static Map<String, byte[]> tinyModel(Path folder) throws IOException {
+        Map<String, byte[]> files = new TreeMap<>();
+        try (var written = Files.list(TinyModel.write(folder))) {
+            for (Path file : written.toList()) {
+                files.put(file.getFileName().toString(), Files.readAllBytes(file));
+            }
+        }
+        return files;
+    }
+
+    /** Adds a commit and moves a branch to it. */
+    public void push(String branch, String commit, Map<String, byte[]> files) {
+        commits.put(commit, Map.copyOf(files));
+        refs.put(branch, commit);
+    }
+
+    public String url() {
+        return url(hub);
+    }
+
+    private static String url(HttpServer server) {
+        return (server instanceof HttpsServer ? "https" : "http") + "://127.0.0.1:"
+                + server.getAddress().getPort();
+    }
+
+    /** Settings for this hub with a cache in {@code home}; {@code more} are names and values in turn. */
+    public HubSettings settings(Path home, String... more) {
+        Map<String, String> variables = new HashMap<>(Map.of("HF_HOME", home.toString(), "HF_ENDPOINT", url()));
+        for (int i = 0; i < more.length; i += 2) {
+            variables.put(more[i], more[i + 1]);
+        }
+        return new HubSettings(variables, Duration.ofMillis(1));
+    }
+
+    /** The requests for the bytes of files, after redirects. */
+    public List<Seen> downloads() {
+        return seen.stream()
+                .filter(one -> one.method().equals("GET") && one.path().contains("/resolve/"))
+                .filter(one -> one.cdn() || !one.path().endsWith(".safetensors"))
+                .toList();
+    }
+
+    /** Whether a request is the one that the CDN answers with weights. */
+    public boolean asksForWeights(HttpExchange exchange) {
+        return exchange.getLocalAddress().getPort() == cdn.getAddress().getPort()
+                && exchange.getRequestMethod().equals("GET");
+    }
+
+    private void handle(HttpExchange exchange, boolean isCdn) throws IOException {
+        String path = exchange.getRequestURI().getRawPath();
+        var headers = exchange.getRequestHeaders();
+        seen.add(new Seen(
+                isCdn,
+                exchange.getRequestMethod(),
+                path,
+                headers.getFirst("Range"),
+                headers.getFirst("Authorization")));
+        try (exchange) {
+            if (fault.answer(exchange)) {
+                return;
+            }
+            Matcher api = API.matcher(path);
+            Matcher file = FILE.matcher(path);
+            if (api.matches()) {
+                list(exchange, api.group(1).equals("tree"), api.group(2).replace("%2F", "/"));
+            } else if (file.matches()) {
+                file(exchange, file.group(2), commits.get(file.group(1)).get(file.group(2)), isCdn);
+            } else {
+                refuse(exchange, 401, "X-Error-Code", "RepoNotFound");
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    private void list(HttpExchange exchange, boolean tree, String revision) throws IOException {
+        String commit = refs.getOrDefault(revision, revision);
+        if (!commits.containsKey(commit)) {
+            refuse(exchange, 404, "X-Error-Code", "RevisionNotFound");
+            return;
+        }
+        ObjectNode info = JsonNodeFactory.instance.objectNode().put("sha", commit);
+        ArrayNode entries = info.putArray("siblings");
+        commits.get(commit).forEach((name, bytes) -> {
+            ObjectNode entry = entries.addObject().put(tree ? "path" : "rfilename", name);
+            if (style == (tree ? Style.TREE : Style.LISTING)) {
+                entry.put("size", bytes.length).put(tree ? "oid" : "blobId", checksum("small", bytes));
+                if (name.endsWith(".safetensors")) {
+                    entry.putObject("lfs").put(tree ? "oid" : "sha256", checksum(name, bytes));
+                }
+            }
+        });
+        send(exchange, (tree ? entries : info).toString().getBytes(StandardCharsets.UTF_8), Integer.MAX_VALUE);
+    }
+
+    private void file(HttpExchange exchange, String name, byte[] bytes, boolean isCdn) throws IOException {
+        var headers = exchange.getResponseHeaders();
+        boolean states = style == Style.LISTING || style == Style.HEADERS;
+        if (name.endsWith(".safetensors") && !isCdn) {
+            if (states) {
+                headers.add("X-Linked-Etag", '"' + checksum(name, bytes) + '"');
+                headers.add("X-Linked-Size", String.valueOf(bytes.length));
+            }
+            refuse(
+                    exchange,
+                    302,
+                    "Location",
+                    url(cdn) + exchange.getRequestURI().getRawPath());
+        } else if (exchange.getRequestMethod().equals("HEAD")) {
+            if (states) {
+                headers.add("ETag", "W/\"" + checksum(name, bytes) + '"');
+            }
+            refuse(exchange, 200, "Content-Length", String.valueOf(bytes.length));
+        } else {
+            send(exchange, bytes, Integer.MAX_VALUE);
+        }
+    }
+
+    /** Sends the requested range of a file, but at most {@code limit} bytes of it. */
+    public static boolean send(HttpExchange exchange, byte[] bytes, int limit) throws IOException {
+        String range = exchange.getRequestHeaders().getFirst("Range");
+        int from = range == null ? 0 : Integer.parseInt(range.replaceAll("\\D", ""));
+        if (range != null) {
+            exchange.getResponseHeaders()
+                    .add("Content-Range", "bytes " + from + "-" + (bytes.length - 1) + "/" + bytes.length);
+        }
+        exchange.sendResponseHeaders(range == null ? 200 : 206, bytes.length - from);
+        exchange.getResponseBody().write(bytes, from, Math.min(limit, bytes.length - from));
+        exchange.getResponseBody().flush();
+        return true;
+    }
+
+    /** Answers with a status, one header and no body. */
+    public static boolean refuse(HttpExchange exchange, int status, String header, String value) throws IOException {
+        exchange.getResponseHeaders().add(header, value);
+        exchange.sendResponseHeaders(status, -1);
+        return true;
+    }
+
+    /** SHA-256 for weights, and Git's object id for other files. */
+    static String checksum(String name, byte[] bytes) {
+        try {
+            boolean large = name.endsWith(".safetensors");
+            MessageDigest digest = MessageDigest.getInstance(large ? "SHA-256" : "SHA-1");
+            if (!large) {
+                digest.update(("blob " + bytes.length + "\0").getBytes(StandardCharsets.UTF_8));
+            }
+            return HexFormat.of().formatHex(digest.digest(bytes));
+        } catch (NoSuchAlgorithmException e) {
+            throw new IllegalStateException(e);
+        }
+    }
+
+    @Override
+    public void close() {
+        hub.stop(0);
+        cdn.stop(0);
+        threads.shutdownNow();
+    }
+}

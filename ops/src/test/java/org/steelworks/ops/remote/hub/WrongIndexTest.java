@@ -1,0 +1,37 @@
+package org.steelworks.ops.remote.hub;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Random;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.io.TempDir;
+import org.steelworks.core.hub.HubException;
+import org.steelworks.core.testkit.SeedExtension;
+import org.steelworks.core.testkit.WrongInputs;
+
+/** The index is the only source of file names that a server chooses: it is refused, or it names files of the snapshot. */
+@ExtendWith(SeedExtension.class)
+class WrongIndexTest {
+    private static final long MAX_MEMORY = 16L << 20;
+
+    @Test
+    void readsOrRefusesAnyIndex(@TempDir Path folder, Random random) throws Exception {
+        reader(folder).give(500, random);
+    }
+
+    private static WrongInputs reader(Path folder) {
+        byte[] sample =
+                "{\"weight_map\": {\"a\": \"model-1.safetensors\", \"b\": \"model-2.safetensors\"}}".getBytes(UTF_8);
+        return new WrongInputs(List.of(sample), HubException.class, MAX_MEMORY, input -> {
+            Files.write(folder.resolve(RepositoryFiles.INDEX), input);
+            for (String name : RepositoryFiles.weights(folder)) {
+                assertThat(folder.resolve(name).normalize().getParent()).isEqualTo(folder);
+            }
+        });
+    }
+}

@@ -1,0 +1,194 @@
+package org.steelworks.ops.remote.s3;
+
+import java.io.BufferedInputStream;
+import java.io.EOFException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Predicate;
+import org.slf4j.LoggerFactory;
+import org.steelworks.core.io.Daemons;
+
+/** An HTTP proxy on loopback that injects faults. It keeps the signed headers, and serves one request per connection. */
+public final class FaultyProxy implements AutoCloseable {
+    /** What happens to a request. */
+    public enum Fault {
+        /** It is answered with 503. */
+        SLOW_DOWN,
+        /** The connection breaks halfway through the request's body, or through the answer if there is no body. */
+        BREAK,
+        /** The server executes it, but the connection breaks before the answer. */
+        LOSE_ANSWER,
+        /** It is neither read nor answered. */
+        STALL
+    }
+
+    /**
+     * A request.
+     *
+     * @param path with the query
+     * @param headers by their names in lower case
+     */
+    public record Request(String method, String path, Map<String, String> headers) {
+        public boolean isDownload() {
+            return headers.containsKey("range");
+        }
+    }
+
+    private record Rule(Predicate<Request> matches, AtomicInteger left, Fault fault, Runnable action) {}
+
+    private final int serverPort;
+    private final ServerSocket listener = new ServerSocket(0, 64, InetAddress.getLoopbackAddress());
+    private final List<Rule> rules = new CopyOnWriteArrayList<>();
+    private final List<Request> requests = new CopyOnWriteArrayList<>();
+    private final CompletableFuture<Void> closed = new CompletableFuture<>();
+    private volatile boolean unreachable;
+
+    FaultyProxy(int serverPort) throws IOException {
+        this.serverPort = serverPort;
+        Daemons.start("faulty-proxy", () -> {
+            try {
+                while (true) {
+                    Socket client = listener.accept();
+                    Daemons.start("faulty-proxy-connection", () -> serve(client));
+                }
+            } catch (IOException e) {
+                closed.complete(null);
+            }
+        });
+    }
+
+    public Map<String, String> environment() {
+        return S3Server.environment(listener.getLocalPort());
+    }
+
+    public S3Settings settings() {
+        return S3Server.settings(environment());
+    }
+
+    /** While this is set, every connection is closed without an answer. */
+    public void unreachable(boolean value) {
+        unreachable = value;
+    }
+
+    /** Applies a fault to the next matching requests. */
+    public void fail(Predicate<Request> matches, int times, Fault fault) {
+        rules.add(new Rule(matches, new AtomicInteger(times), fault, () -> {}));
+    }
+
+    /** Runs an action once, before the next matching request is forwarded. */
+    public void before(Predicate<Request> matches, Runnable action) {
+        rules.add(new Rule(matches, new AtomicInteger(1), null, action));
+    }
+
+    /** Forgets all faults and requests. */
+    public void reset() {
+        rules.clear();
+        requests.clear();
+    }
+
+    /** All requests so far, in order of arrival. */
+    public List<Request> requests() {
+        return List.copyOf(requests);
+    }
+
+    private void serve(Socket client) {
+        try (client) {
+            InputStream in = new BufferedInputStream(client.getInputStream());
+            OutputStream out = client.getOutputStream();
+            List<String> head = head(in);
+            Request request = parse(head);
+            requests.add(request);
+            if (unreachable) {
+                return;
+            }
+            Fault fault = fault(request);
+            if (head.removeIf(line -> line.startsWith("Expect:"))) {
+                write(out, "HTTP/1.1 100 Continue\r\n\r\n");
+            }
+            if (fault == Fault.STALL) {
+                closed.join();
+                return;
+            }
+            byte[] body = in.readNBytes(Integer.parseInt(request.headers().getOrDefault("content-length", "0")));
+            if (fault == Fault.SLOW_DOWN) {
+                write(out, "HTTP/1.1 503 Slow Down\r\nConnection: close\r\n\r\n<Error><Code>SlowDown</Code></Error>");
+            } else {
+                forward(head, body, fault, out);
+            }
+        } catch (IOException e) {
+            LoggerFactory.getLogger(FaultyProxy.class).debug("A peer closed its connection", e);
+        }
+    }
+
+    private Fault fault(Request request) {
+        for (Rule rule : rules) {
+            if (rule.matches().test(request) && rule.left().getAndDecrement() > 0) {
+                rule.action().run();
+                if (rule.fault() != null) {
+                    return rule.fault();
+                }
+            }
+        }
+        return null;
+    }
+
+    private void forward(List<String> head, byte[] body, Fault fault, OutputStream client) throws IOException {
+        try (Socket server = new Socket(InetAddress.getLoopbackAddress(), serverPort)) {
+            head.removeIf(line -> line.startsWith("Connection:"));
+            write(server.getOutputStream(), String.join("\r\n", head) + "\r\nConnection: close\r\n\r\n");
+            if (fault == Fault.BREAK && body.length > 0) {
+                server.getOutputStream().write(body, 0, body.length / 2);
+                return;
+            }
+            server.getOutputStream().write(body);
+            byte[] answer = server.getInputStream().readAllBytes();
+            if (fault != Fault.LOSE_ANSWER) {
+                client.write(answer, 0, fault == Fault.BREAK ? answer.length / 2 : answer.length);
+            }
+        }
+    }
+
+    private static List<String> head(InputStream in) throws IOException {
+        StringBuilder text = new StringBuilder();
+        while (text.indexOf("\r\n\r\n", text.length() - 4) < 0) {
+            int next = in.read();
+            if (next < 0) {
+                throw new EOFException();
+            }
+            text.append((char) next);
+        }
+        return new ArrayList<>(text.toString().strip().lines().toList());
+    }
+
+    private static Request parse(List<String> head) {
+        Map<String, String> headers = new HashMap<>();
+        for (String line : head.subList(1, head.size())) {
+            String[] header = line.split(": ?", 2);
+            headers.put(header[0].toLowerCase(Locale.ROOT), header[1]);
+        }
+        String[] first = head.get(0).split(" ");
+        return new Request(first[0], first[1], headers);
+    }
+
+    private static void write(OutputStream out, String text) throws IOException {
+        out.write(text.getBytes(StandardCharsets.ISO_8859_1));
+    }
+
+    @Override
+    public void close() throws IOException {
+        listener.close();
+    }
+}

@@ -1,0 +1,171 @@
+package org.steelworks.ops.run.export;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.steelworks.checkpoint.gguf.GgufVocabulary;
+import org.steelworks.checkpoint.gguf.GgufVocabulary.Kind;
+import org.steelworks.checkpoint.gguf.GgufVocabulary.Token;
+import org.steelworks.checkpoint.huggingface.ModelImport;
+import org.steelworks.checkpoint.huggingface.ModelUsage;
+import org.steelworks.core.spec.ModelSpec;
+import org.steelworks.data.finetune.example.TemplateRule;
+import org.steelworks.ops.cli.CliRun;
+import org.steelworks.ops.cli.TinyModel;
+import org.steelworks.text.bpe.WordSplit;
+
+class GgufFilesTest {
+
+    private static final String BYTES = "{'type': 'ByteLevel', 'add_prefix_space': false}";
+
+    @TempDir
+    private Path folder;
+
+    @Test
+    void theCommandWritesTheFileAndAModelfileAndReplacesNeither() throws IOException {
+        Path model = TinyModel.write(folder.resolve("model"));
+        Files.writeString(model.resolve("generation_config.json"), "{\"temperature\": 0.6, \"top_k\": 20}");
+        Path file = folder.resolve("out/a b.gguf");
+
+        CliRun first = CliRun.of("export", model, "--format", "gguf", "--out", file);
+
+        assertThat(first.exitCode()).as(first.err()).isZero();
+        assertThat(first.out().strip()).isEqualTo(file.toString());
+        assertThat(Files.readAllBytes(file)).startsWith('G', 'G', 'U', 'F', 3);
+        String modelfile = Files.readString(file.resolveSibling("Modelfile"));
+        assertThat(modelfile)
+                .startsWith("FROM \"./a b.gguf\"\nTEMPLATE \"\"\"{{ if .Tools }}{{ if .System }}<|im_start|>system\n")
+                .contains("You are a helpful assistant.", "PARAMETER stop \"<|im_end|>\"\n")
+                .endsWith("PARAMETER temperature 0.6\nPARAMETER top_k 20\nPARAMETER repeat_penalty 1.0\n");
+
+        CliRun again = CliRun.of("export", model, "--format", "gguf", "--out", file);
+        assertThat(again.exitCode()).isEqualTo(2);
+        assertThat(again.err()).contains("already exists");
+
+        CliRun second =
+                CliRun.of("export", model, "--format=gguf", "--dtype=q8_0", "--out", file.resolveSibling("q.gguf"));
+        assertThat(second.err()).contains("q.gguf.Modelfile");
+        assertThat(file.resolveSibling("Modelfile")).hasContent(modelfile);
+        assertThat(file.getParent().toFile().list())
+                .containsExactlyInAnyOrder("a b.gguf", "Modelfile", "q.gguf", "q.gguf.Modelfile");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "raw_raw, --format=onnx, safetensors and gguf",
+        "raw_raw, --format=gguf --dtype=q4_0, bf16 or q8_0",
+        "raw_raw, --format=gguf, give one with --tokenizer",
+        "softmoe_v1_raw, --format=gguf, FFN_type softmoe_v1"
+    })
+    void theCommandRefusesBeforeItWrites(String model, String options, String reason) {
+        Stream<Object> start = Stream.of("export", TinyModel.golden(model), "--out", folder.resolve("new/m.gguf"));
+
+        CliRun run =
+                CliRun.of(Stream.concat(start, Stream.of(options.split(" "))).toArray());
+
+        assertThat(run.exitCode()).isNotZero();
+        assertThat(run.err()).contains(reason);
+        assertThat(folder).isEmptyDirectory();
+    }
+
+    @Test
+    void aFineTunedModelKeepsItsTemplateAndEndTokensAndItsVocabularyIsPadded() throws IOException {
+        ModelSpec spec = ModelImport.readSpec(TinyModel.golden("raw_raw")).toBuilder()
+                .tokenIds(-1, -1)
+                .build();
+        String template = TemplateRule.trained("qwen", "Say \"{{é\u00a0", Optional.empty())
+                .orElseThrow()
+                .text();
+        ObjectNode generation = JsonNodeFactory.instance.objectNode();
+        generation.putArray("eos_token_id").add(7).add(9999);
+        ModelUsage usage = new ModelUsage(new ModelUsage.Chat(template, "<|im_end|>", 261), generation);
+
+        GgufTokenizer words = GgufTokenizer.read(TinyModel.tokenizer(), spec, usage);
+
+        GgufVocabulary vocabulary = words.vocabulary();
+        assertThat(vocabulary.chatTemplate()).isEqualTo(template);
+        assertThat(vocabulary.ends()).containsExactly(261, 7, 259);
+        assertThat(vocabulary.addBos()).isFalse();
+        assertThat(vocabulary.tokens()).hasSize(512);
+        assertThat(vocabulary.tokens().get('a')).isEqualTo(new Token("a", Kind.NORMAL));
+        assertThat(vocabulary.tokens().get(261)).isEqualTo(new Token("<|im_end|>", Kind.CONTROL));
+        assertThat(vocabulary.tokens().get(511)).isEqualTo(new Token("[PAD511]", Kind.UNUSED));
+        assertThat(words.ollamaTemplate().orElseThrow())
+                .contains("Say \"{{ \"\\U0000007b\" }}{é{{ \"\\U000000a0\" }}<|im_end|>");
+    }
+
+    @Test
+    void aTemplateGetsNoBosTokenThatTheTokenizerDoesNotName() throws IOException {
+        Path model = TinyModel.write(folder);
+        String template = "{{ bos_token }}{{ messages[0].content }}";
+        Files.writeString(model.resolve("chat_template.jinja"), template);
+
+        GgufTokenizer words = GgufTokenizer.read(model, ModelImport.readSpec(model), ModelUsage.PRETRAINED);
+
+        assertThat(words.vocabulary().chatTemplate()).isEqualTo("{%- set bos_token = '' %}\n" + template);
+    }
+
+    @Test
+    void thePreTokenizerIsNamedByWhatItDoes() throws IOException {
+        String digits = "{'type': 'Digits', 'individual_digits': true}";
+        assertThat(name(definition(BYTES))).isEqualTo("gpt-2");
+        assertThat(name(definition(digits + ", " + BYTES))).isEqualTo("smollm");
+        assertThat(name(split(WordSplit.GPT2.pattern(), false))).isEqualTo("gpt-2");
+        assertThat(name(split(WordSplit.QWEN2.pattern(), false))).isEqualTo("qwen2");
+        assertThat(name(split(WordSplit.LLAMA3.pattern(), true))).isEqualTo("llama-bpe");
+        assertThat(name(split(WordSplit.LLAMA3.pattern(), false))).isEqualTo("smaug-bpe");
+        assertThatThrownBy(() -> name(split(WordSplit.QWEN2.pattern(), true)))
+                .hasMessageContaining("ignore_merges true");
+        assertThatThrownBy(() -> name(split("\\w+", false))).hasMessageContaining("splits text by [\\w+]");
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            quoteCharacter = '"',
+            value = {
+                "{'model': {'type': 'Unigram'}} | its model is Unigram",
+                "{'pre_tokenizer': {'type': 'Metaspace'}} | not byte-level BPE",
+                "{'pre_tokenizer': {'type': 'ByteLevel', 'add_prefix_space': true}} | add_prefix_space",
+                "{'normalizer': {'type': 'Lowercase'}} | normalizer Lowercase",
+                "{'added_tokens': [{'content': '<a>', 'rstrip': true}]} | rstrip"
+            })
+    void aTokenizerThatLlamaCppCannotReproduceIsRefused(String change, String reason) throws IOException {
+        ObjectNode definition = definition(BYTES).setAll(json(change));
+
+        assertThatThrownBy(() -> name(definition)).hasMessageContaining(reason);
+    }
+
+    private String name(ObjectNode definition) {
+        return PreTokenizerRule.name(definition, folder);
+    }
+
+    private static ObjectNode split(String pattern, boolean ignoreMerges) throws IOException {
+        ObjectNode definition =
+                definition("{'type': 'Split', 'behavior': 'Isolated'}, {'type': 'ByteLevel', 'use_regex': false}");
+        definition.withObject("/pre_tokenizer/pretokenizers/0/pattern").put("Regex", pattern);
+        definition.withObject("/model").put("ignore_merges", ignoreMerges);
+        return definition;
+    }
+
+    private static ObjectNode definition(String steps) throws IOException {
+        return json(
+                "{'model': {'type': 'BPE'}, 'pre_tokenizer': {'type': 'Sequence', 'pretokenizers': [" + steps + "]}}");
+    }
+
+    private static ObjectNode json(String text) throws IOException {
+        return (ObjectNode) new ObjectMapper().readTree(text.replace('\'', '"'));
+    }
+}

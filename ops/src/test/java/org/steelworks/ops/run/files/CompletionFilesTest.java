@@ -1,0 +1,85 @@
+package org.steelworks.ops.run.files;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.TreeMap;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.steelworks.core.reward.AnsweredPrompt;
+import org.steelworks.core.reward.RewardFunction.Verdict;
+
+class CompletionFilesTest {
+    @TempDir
+    Path dir;
+
+    private static AnsweredPrompt prompt(long step, long sample) {
+        return new AnsweredPrompt(
+                step,
+                sample,
+                "question " + sample,
+                List.of(
+                        new AnsweredPrompt.Scored("yes\n", 2, Verdict.RIGHT, 1, 0.5),
+                        new AnsweredPrompt.Scored("", 1, Verdict.NO_ANSWER, 0, -0.5)));
+    }
+
+    @Test
+    void shouldWriteAStepInOrderOnceAllItsPromptsAreThere() throws IOException {
+        CompletionFiles files = new CompletionFiles(dir, 2);
+        files.add(prompt(1, 1));
+        files.add(prompt(1, 1));
+        assertThat(CompletionFiles.steps(dir)).isEmpty();
+        files.add(prompt(1, 0));
+
+        assertThat(dir.resolve("completions-1.jsonl"))
+                .content()
+                .startsWith("{\"step\":1,\"sample\":0,\"answer\":0,\"prompt\":\"question 0\",\"completion\":\"yes\\n\","
+                        + "\"verdict\":\"right\",\"reward\":1.0,\"advantage\":0.5,\"tokens\":2}\n")
+                .hasLineCount(4);
+        Completions read = Completions.read(dir, 0, "no_answer", 1);
+        assertThat(read.counts()).containsEntry("right", 2).containsEntry("no_answer", 2);
+        assertThat(read.shown()).singleElement().satisfies(answer -> assertThat(answer.verdict())
+                .isEqualTo("no_answer"));
+        assertThat(Completions.read(dir, 7, "", 9).step()).isEqualTo(1);
+    }
+
+    @Test
+    void shouldKeepWhatCameOfAStepThatIsDone() throws IOException {
+        CompletionFiles files = new CompletionFiles(dir, 2);
+        files.add(prompt(1, 0));
+        files.add(prompt(2, 2));
+        files.close(1);
+
+        assertThat(CompletionFiles.steps(dir).navigableKeySet()).containsExactly(1L);
+    }
+
+    @Test
+    void shouldGoOnWhereTheFolderIsGone() throws IOException {
+        CompletionFiles files = new CompletionFiles(dir.resolve("gone"), 1);
+        files.add(prompt(1, 0));
+        Files.createDirectory(dir.resolve("gone"));
+        files.add(prompt(2, 1));
+
+        assertThat(CompletionFiles.steps(dir.resolve("gone")).navigableKeySet()).containsExactly(2L);
+    }
+
+    @Test
+    void shouldThinOutOldStepsBelowTheLimit() {
+        TreeMap<Long, Long> bytes = new TreeMap<>();
+        for (long step = 1; step <= 100; step++) {
+            bytes.put(step, 10L);
+        }
+
+        assertThat(KeptCompletions.dropped(bytes, 1000)).isEmpty();
+        // the ten newest, and 1, 5, 9, …, 89 before them: 33 steps
+        assertThat(KeptCompletions.dropped(bytes, 400))
+                .hasSize(67)
+                .contains(2L, 3L, 4L, 90L)
+                .doesNotContain(1L, 5L, 89L);
+        // of the old ones the first alone
+        assertThat(KeptCompletions.dropped(bytes, 100)).hasSize(89).doesNotContain(1L, 91L);
+    }
+}

@@ -1,0 +1,35 @@
+package org.steelworks.ops.run.files;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class FolderLockTest {
+    @TempDir
+    Path dir;
+
+    /** Whether the system keeps a lock on the file; other processes see no more than that. */
+    private boolean isLocked() throws IOException {
+        Object inode = Files.getAttribute(dir.resolve(FolderLock.FILE), "unix:ino");
+        return Files.readString(Path.of("/proc/locks")).lines().anyMatch(line -> line.contains(":" + inode + " "));
+    }
+
+    @Test
+    void shouldKeepTheSystemsLockWhileItIsCheckedAndOthersAreRefused() throws IOException {
+        FolderLock lock = FolderLock.take(dir, 3, 0);
+        lock.check();
+        assertThatThrownBy(() -> FolderLock.borrow(dir)).hasMessageContaining("has a run that is active");
+        assertThatThrownBy(() -> FolderLock.take(dir, 4, 0)).hasMessageContaining("is locked");
+        assertThat(isLocked()).isTrue();
+
+        lock.close();
+        assertThat(isLocked()).isFalse();
+        assertThatThrownBy(() -> FolderLock.take(dir, 2, 0)).hasMessageContaining("fencing number 3");
+        FolderLock.take(dir, 3, 0).close();
+    }
+}

@@ -1,0 +1,73 @@
+package org.steelworks.ops.run.files;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.time.Duration;
+import java.time.Instant;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class RunEndTest {
+    private static final String SUSPENDED = "its node ends; it goes on from here when it is started again";
+
+    @TempDir
+    private Path run;
+
+    @Test
+    void theLastEventSaysWhetherTheRunHasEnded() throws IOException {
+        Instant now = Instant.now();
+        assertThat(RunEnd.why(run, now)).as("an empty folder").isPresent();
+        event("generation", "a worker joined");
+        assertThat(RunEnd.why(run, now)).isEmpty();
+        event("ended", "the last step is done");
+        assertThat(RunEnd.why(run, now)).contains("the last step is done");
+        event("waiting", "it is given more steps");
+        assertThat(RunEnd.why(run, now)).isEmpty();
+        event("failed", "the disk is full");
+        Files.writeString(run.resolve("events.jsonl"), "{\"type\":\"wai", StandardOpenOption.APPEND);
+        assertThat(RunEnd.why(run, now)).contains("the disk is full");
+    }
+
+    @Test
+    void aRunThatWasBrokenOffIsGivenUpAfterAWhile() throws IOException {
+        event("checkpoint", "checkpoint published");
+        Instant written = Files.getLastModifiedTime(run.resolve("events.jsonl")).toInstant();
+        assertThat(RunEnd.why(run, written.plus(Duration.ofMinutes(9)))).isEmpty();
+        assertThat(RunEnd.why(run, written.plus(Duration.ofMinutes(11))).orElseThrow())
+                .startsWith("it was interrupted");
+
+        event("ended", SUSPENDED);
+        assertThat(RunEnd.why(run, Instant.now())).isEmpty();
+        assertThat(RunEnd.why(run, Instant.now().plus(Duration.ofMinutes(11))).orElseThrow())
+                .startsWith("its node shut down");
+
+        Files.writeString(
+                run.resolve("events.jsonl"),
+                "{\"type\":\"ended\",\"reason\":\"any wording\",\"reason_code\":\"suspended\"}\n",
+                StandardOpenOption.APPEND);
+        assertThat(RunEnd.why(run, Instant.now())).isEmpty();
+    }
+
+    @Test
+    void aRunWithALiveCoordinatorMayTakeAnyTimeForAStep() throws IOException {
+        event("generation", "a worker joined");
+        Instant nextDay = Instant.now().plus(Duration.ofDays(1));
+        FolderLock coordinator = FolderLock.take(run, 1, 0);
+        assertThat(RunEnd.why(run, nextDay)).isEmpty();
+        coordinator.close();
+        assertThat(RunEnd.why(run, nextDay)).isPresent();
+        FolderLock.borrow(run).close();
+    }
+
+    private void event(String type, String reason) throws IOException {
+        Files.writeString(
+                run.resolve("events.jsonl"),
+                "{\"time\":\"2026-01-02T03:04:05Z\",\"type\":\"" + type + "\",\"reason\":\"" + reason + "\"}\n",
+                StandardOpenOption.CREATE,
+                StandardOpenOption.APPEND);
+    }
+}

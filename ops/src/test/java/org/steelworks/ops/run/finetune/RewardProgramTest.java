@@ -1,0 +1,131 @@
+package org.steelworks.ops.run.finetune;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.steelworks.core.reward.RewardFailed;
+
+/** Programs as users write them; shell scripts, which every machine runs. */
+class RewardProgramTest {
+    private static final Duration SOON = Duration.ofSeconds(1);
+
+    private static void nothing() {}
+
+    @TempDir
+    Path dir;
+
+    private RewardProgram program(String script) throws IOException {
+        return program(script, Duration.ofSeconds(30));
+    }
+
+    private RewardProgram program(String script, Duration limit) throws IOException {
+        Path file = dir.resolve("reward.sh");
+        Files.writeString(file, script.replace("LOG", dir.resolve("starts").toString()));
+        return new RewardProgram(List.of("sh", file.toString()), limit, false);
+    }
+
+    @Test
+    void progressLinesAndEarlierAnswersExtendTheLimit() throws IOException {
+        String script =
+                """
+                echo start >> LOG
+                read line; for i in 1 2 3 4 5 6; do echo loading >&2; sleep 0.3; done; echo 1
+                read line; sleep 1.8; echo 2
+                """;
+        try (RewardProgram program = program(script, SOON)) {
+            assertThat(program.reward("a", RewardProgramTest::nothing)).isEqualTo(1);
+            assertThat(program.reward("b", RewardProgramTest::nothing)).isEqualTo(2);
+        }
+        assertThat(starts()).isEqualTo(1);
+    }
+
+    private long starts() throws IOException {
+        return Files.readAllLines(dir.resolve("starts")).size();
+    }
+
+    @Test
+    void shouldAskAProgramThatStaysLineByLine() throws IOException {
+        try (RewardProgram program = program("echo start >> LOG\nwhile read line; do echo ${#line}; done")) {
+            assertThat(program.reward("abc", RewardProgramTest::nothing)).isEqualTo(3);
+            assertThat(program.reward("abcde", RewardProgramTest::nothing)).isEqualTo(5);
+        }
+        assertThat(starts()).isEqualTo(1);
+    }
+
+    @Test
+    void shouldStartAProgramAgainThatAnswersOnce() throws IOException {
+        try (RewardProgram program = program("echo start >> LOG\nread line; echo 0.5")) {
+            assertThat(program.reward("a", RewardProgramTest::nothing)).isEqualTo(0.5);
+            assertThat(program.reward("b", RewardProgramTest::nothing)).isEqualTo(0.5);
+        }
+        assertThat(starts()).isEqualTo(2);
+    }
+
+    @Test
+    void shouldEndTheInputOfAProgramThatWaitsForThat() throws IOException {
+        try (RewardProgram program = program("wc -c", SOON)) {
+            assertThat(program.reward("abc", RewardProgramTest::nothing)).isEqualTo(4);
+            assertThat(program.reward("abcde", RewardProgramTest::nothing)).isEqualTo(6);
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            value = {
+                "read line; echo NaN | which is not a finite number",
+                "read line; echo good | it printed 'good', which is not a number",
+                "echo no such column >&2; exit 3 | it ended without a number, exit code 3; its last output: no such column",
+                "sleep 100 | it printed nothing within 1 s"
+            })
+    void shouldGiveUpAfterThreeTriesWithLastWords(String script, String why) throws IOException {
+        try (RewardProgram program = program("echo start >> LOG\n" + script, SOON)) {
+            assertThatThrownBy(() -> program.reward("{\"answer\": 7}", RewardProgramTest::nothing))
+                    .isInstanceOf(RewardFailed.class)
+                    .hasMessageContaining("failed 3 times")
+                    .hasMessageContaining(why)
+                    .hasMessageContaining("{\"answer\": 7}");
+        }
+        assertThat(starts()).isEqualTo(3);
+    }
+
+    @Test
+    void shouldSayThatThereIsNoSuchProgram() {
+        try (RewardProgram program = new RewardProgram(List.of("/no/such/program"), SOON, false)) {
+            assertThatThrownBy(() -> program.reward("a", RewardProgramTest::nothing))
+                    .hasMessageContaining("cannot be started");
+        }
+    }
+
+    @Test
+    void shouldForgetTheAnswerOfALineThatWasGivenUp() throws IOException {
+        try (RewardProgram program = program("while read line; do [ $line = slow ] && sleep 2; echo ${#line}; done")) {
+            assertThat(program.reward("a", RewardProgramTest::nothing)).isEqualTo(1);
+            assertThatThrownBy(() -> program.reward("slow", () -> {
+                        throw new IllegalStateException("given up");
+                    }))
+                    .hasMessage("given up");
+            assertThat(program.reward("ab", RewardProgramTest::nothing)).isEqualTo(2);
+        }
+    }
+
+    /** {@code ConfinedJobSystemTest} covers a token in the node's environment. */
+    @Test
+    void aConfinedProgramIsNotShownTheHubsTokenFile() {
+        List<String> command = List.of("sh", "-c", "[ \"$HF_TOKEN_PATH\" = /dev/null ]; echo $?");
+        try (RewardProgram confined = new RewardProgram(command, RewardProgram.LIMIT, true);
+                RewardProgram free = new RewardProgram(command, RewardProgram.LIMIT, false)) {
+            assertThat(confined.reward("{}", () -> {})).isZero();
+            assertThat(free.reward("{}", () -> {})).isEqualTo(1);
+        }
+    }
+}

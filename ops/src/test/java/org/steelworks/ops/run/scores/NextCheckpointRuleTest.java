@@ -1,0 +1,30 @@
+package org.steelworks.ops.run.scores;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+
+class NextCheckpointRuleTest {
+    private static final Optional<String> TRAINS = Optional.empty();
+    private static final Optional<String> ENDED = Optional.of("the last step is done");
+
+    @Test
+    void theOldestWithoutAScoreComesFirstAlsoWhenTheRunHasEnded() {
+        assertThat(NextCheckpointRule.decide(List.of(200L, 300L, 100L), Set.of(100L), TRAINS))
+                .isEqualTo(new NextCheckpoint.Take(200));
+        assertThat(NextCheckpointRule.decide(List.of(200L, 300L), Set.of(100L, 200L), ENDED))
+                .isEqualTo(new NextCheckpoint.Take(300));
+    }
+
+    @Test
+    void onlyARunThatTrainsIsWaitedFor() {
+        assertThat(NextCheckpointRule.decide(List.of(), Set.of(), TRAINS)).isEqualTo(new NextCheckpoint.Wait());
+        assertThat(NextCheckpointRule.decide(List.of(100L), Set.of(100L), TRAINS))
+                .isEqualTo(new NextCheckpoint.Wait());
+        assertThat(NextCheckpointRule.decide(List.of(100L), Set.of(100L), ENDED))
+                .isEqualTo(new NextCheckpoint.End("the last step is done"));
+    }
+}

@@ -1,0 +1,146 @@
+package org.steelworks.ops.transfer.mirror;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.fasterxml.jackson.databind.ObjectMapper;
+import java.io.IOException;
+import java.net.URL;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.steelworks.core.s3.S3Url;
+import org.steelworks.ops.transfer.mirror.MirrorIndex.Block;
+import org.steelworks.ops.transfer.mirror.MirrorIndex.StoredCheckpoint;
+import org.steelworks.ops.transfer.mirror.MirrorIndex.StoredFile;
+import org.steelworks.ops.transfer.mirror.MirrorIndex.Writer;
+import org.steelworks.ops.transfer.mirror.OwnerRule.Decision;
+
+class MirrorRulesTest {
+    private static final S3Url URL = S3Url.parse("s3://bucket/run");
+    private final MirrorMark mark = new MirrorMark(UUID.randomUUID(), null);
+    private final Writer first = writer(mark, 2, "/run");
+    private final MirrorIndex index = MirrorIndex.empty(first)
+            .next(
+                    first,
+                    List.of(new StoredFile("ledger.jsonl", 0, List.of(new Block(1, 100, "a")))),
+                    List.of(),
+                    checkpoints(10));
+
+    private static Writer writer(MirrorMark of, long fence, String dir) {
+        return new Writer(of.owner(), UUID.randomUUID(), fence, "node", dir);
+    }
+
+    private static List<StoredCheckpoint> checkpoints(long... steps) {
+        return LongStream.of(steps)
+                .mapToObj(step -> new StoredCheckpoint(step, step % 10 != 0, 1, 1, "m"))
+                .toList();
+    }
+
+    @Test
+    void aRestartTakesOverAndOnlyANewerCoordinatorTakesTheMirrorBack() {
+        assertThat(OwnerRule.decide(index, first, mark, true, 100)).isEqualTo(Decision.WRITE);
+        assertThat(OwnerRule.decide(index, writer(mark, 1, "/run"), mark, false, 90))
+                .isEqualTo(Decision.CLAIM);
+        assertThat(OwnerRule.decide(index, writer(mark, 1, "/run"), mark, true, 100))
+                .isEqualTo(Decision.REFUSE);
+        assertThat(OwnerRule.decide(index, writer(mark, 3, "/run"), mark, true, 100))
+                .isEqualTo(Decision.CLAIM);
+    }
+
+    @Test
+    void aCopiedOrRestoredFolderMustBeUpToDate() {
+        assertThat(OwnerRule.decide(index, writer(mark, 1, "/copy"), mark, false, 100))
+                .isEqualTo(Decision.CLAIM_IF_IDLE);
+        assertThat(OwnerRule.decide(index, writer(mark, 1, "/copy"), mark, false, 99))
+                .isEqualTo(Decision.REFUSE);
+
+        MirrorMark restored = MirrorMark.restored(index, 10);
+        Writer second = writer(restored, 1, "/run");
+        MirrorIndex later = index.next(first, index.files(), List.of(), checkpoints(20));
+        assertThat(OwnerRule.decide(index, second, restored, false, 100)).isEqualTo(Decision.CLAIM_IF_IDLE);
+        assertThat(OwnerRule.decide(later, second, restored, false, 100)).isEqualTo(Decision.REFUSE);
+    }
+
+    @Test
+    void retentionKeepsPermanentCheckpointsThatTheFolderLacks() {
+        assertThat(MirrorRetentionRule.kept(
+                        checkpoints(10, 20, 30, 40, 45, 50, 51, 52),
+                        Map.of(10L, "m", 52L, "m"),
+                        step -> false,
+                        List.of(),
+                        2,
+                        30))
+                .extracting(StoredCheckpoint::step)
+                .containsExactly(10L, 30L, 40L, 50L, 51L, 52L);
+    }
+
+    @Test
+    void aStandbyWithAnIncompleteCopyDeletesNeitherAChaptersStartNorTheStartingWeights() {
+        assertThat(MirrorRetentionRule.kept(
+                        checkpoints(10, 20, 30), Map.of(30L, "m"), step -> false, List.of(10L), 1, 0))
+                .extracting(StoredCheckpoint::step)
+                .containsExactly(10L, 30L);
+
+        List<StoredFile> stored =
+                List.of(file("start/a", 1), file("start/b", 1), file("start/lost", 1), file("shard-checks.json", 1));
+        assertThat(MirrorRetentionRule.keptFiles(stored, List.of(file("start/a", 2)), Set.of("start/lost")))
+                .containsExactly(file("start/a", 2), file("start/b", 1));
+    }
+
+    private static StoredFile file(String name, long revision) {
+        return new StoredFile(name, 0, List.of(new Block(revision, 1, "a")));
+    }
+
+    @Test
+    void aChapterWithdrawsLaterCheckpointsExceptItsOwn() {
+        assertThat(MirrorRetentionRule.kept(
+                        checkpoints(10, 20, 30, 40),
+                        Map.of(20L, "other", 30L, "m"),
+                        step -> step > 10,
+                        List.of(10L, 40L),
+                        5,
+                        10))
+                .extracting(StoredCheckpoint::step)
+                .containsExactly(10L, 30L);
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "../x",
+                "/x",
+                "start/../../x",
+                "start//x",
+                "start/",
+                "start",
+                "node/token",
+                "run.lock",
+                "mirror.owner.json",
+                "start/a\\u0000",
+                ""
+            })
+    void anIndexCannotNameOtherFiles(String name) throws IOException {
+        String json = new ObjectMapper().writeValueAsString(index);
+        assertThat(parse(json)).isEqualTo(index);
+
+        assertThatThrownBy(() -> parse(json.replace("ledger.jsonl", name)))
+                .hasMessageContainingAll("s3://bucket/run/mirror.json", "does not belong in a run folder");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", "null", "[]", "{\"format\":1", "{\"format\":1}", "{\"format\":2}"})
+    void aDamagedIndexIsRefused(String json) {
+        assertThatThrownBy(() -> parse(json)).isInstanceOf(IOException.class).hasMessageContaining("is damaged");
+    }
+
+    private static MirrorIndex parse(String json) throws IOException {
+        return MirrorStore.parse(json.getBytes(StandardCharsets.UTF_8), URL);
+    }
+}

@@ -1,0 +1,371 @@
+package org.steelworks.ops.transfer.mirror;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
+
+import com.typesafe.config.ConfigFactory;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.time.Duration;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.function.Executable;
+import org.junit.jupiter.api.io.TempDir;
+import org.steelworks.checkpoint.format.CheckpointFacts;
+import org.steelworks.core.digest.Sha256;
+import org.steelworks.core.io.Disk;
+import org.steelworks.core.job.JobInputs;
+import org.steelworks.core.reason.Reason;
+import org.steelworks.core.run.machine.RunNotice;
+import org.steelworks.core.s3.S3Url;
+import org.steelworks.core.spec.CheckpointSpec;
+import org.steelworks.ops.cli.TinyModel;
+import org.steelworks.ops.node.access.Access;
+import org.steelworks.ops.node.access.AccessSettings;
+import org.steelworks.ops.platform.child.ChildTasks;
+import org.steelworks.ops.platform.child.TaskProgress;
+import org.steelworks.ops.remote.hub.HubSettings;
+import org.steelworks.ops.remote.s3.FaultyProxy;
+import org.steelworks.ops.remote.s3.S3Failure;
+import org.steelworks.ops.remote.s3.S3Object;
+import org.steelworks.ops.remote.s3.S3Server;
+import org.steelworks.ops.remote.s3.S3Storage;
+import org.steelworks.ops.run.files.RunFolder;
+import org.steelworks.ops.run.files.ShardTrust;
+import org.steelworks.ops.run.files.UploadId;
+import org.steelworks.ops.run.inputs.InputCheck;
+
+/** Mirrors and restores run folders with a real server. The short form is {@link MirrorRulesTest}. */
+@Tag("long")
+@Timeout(300)
+class MirrorStorageTest {
+    private static final CheckpointSpec KEEP_TWO = new CheckpointSpec(null, 10, 0, 2, 100, null);
+    private static final Duration HEARTBEAT = Duration.ofMillis(500);
+    private static final S3Url BUCKET = S3Server.shared().newBucket();
+    private static final String RECIPE =
+            "kind: sft\nmodel: {init: /gone}\ntrain: {global_batch: 1}\ndata: {train: [{path: \"%s\"}]}\n";
+
+    private final S3Url url = BUCKET.resolve(UUID.randomUUID().toString());
+    private final S3Storage storage = S3Storage.open(S3Server.shared().settings());
+    private FaultyProxy proxy;
+    private Path run;
+
+    @TempDir
+    private Path dir;
+
+    @BeforeEach
+    void writeRun() throws IOException {
+        proxy = S3Server.shared().proxy();
+        run = TinyModel.writeRun(dir.resolve("run"));
+        append(run, RunFolder.RECIPE, "# recipe digest a\n" + recipeWithUpload("/old", "a", "c"));
+        append(run, "examples/train-0/行 1+%.bin", "rows");
+        append(run, "examples/quarantine.jsonl", "");
+        append(run, "node/token", "secret");
+        save(run, 100);
+    }
+
+    @AfterEach
+    void close() throws IOException {
+        proxy.close();
+        storage.close();
+    }
+
+    private static String recipeWithUpload(String jobs, String space, String id) {
+        return RECIPE.formatted(String.join("/", jobs, UploadId.FOLDER, space.repeat(16), id.repeat(32), "rows.jsonl"));
+    }
+
+    private static void append(Path folder, String name, String text) throws IOException {
+        Files.createDirectories(folder.resolve(name).getParent());
+        Files.writeString(folder.resolve(name), text, StandardOpenOption.CREATE, StandardOpenOption.APPEND);
+    }
+
+    private static void save(Path folder, long step) throws IOException {
+        append(folder, "ledger.jsonl", "{\"step\":" + step + "}\n");
+        if (!Files.exists(folder.resolve("model"))) {
+            TinyModel.writeRun(folder);
+        }
+        TinyModel.writeCheckpoints(folder, step);
+    }
+
+    private static Path checkpoint(Path folder, long step) {
+        return folder.resolve("checkpoints").resolve(CheckpointFacts.folder(step));
+    }
+
+    private Mirror mirror(Path folder) {
+        return new Mirror(url, folder, folder.resolve("checkpoints"), HEARTBEAT);
+    }
+
+    private MirrorWriter writer(Path folder) throws IOException {
+        return new MirrorWriter(mirror(folder), KEEP_TWO, proxy.settings(), "node", 1);
+    }
+
+    private long catchUp(Path folder) throws IOException {
+        try (MirrorWriter writer = writer(folder)) {
+            long newest = writer.catchUp(step -> {});
+            writer.release();
+            return newest;
+        }
+    }
+
+    private String restore(String name) throws IOException {
+        try (MirrorRestore restore = new MirrorRestore(mirror(dir.resolve(name)), proxy.settings())) {
+            return restore.restore(false, progress -> {}).map(Reason::english).orElse("nothing");
+        }
+    }
+
+    private List<S3Url> objects(String part) throws IOException {
+        return storage.list(url).stream()
+                .map(S3Object::url)
+                .filter(one -> one.key().contains(part))
+                .toList();
+    }
+
+    private static boolean isPut(FaultyProxy.Request request, String part) {
+        return request.method().equals("PUT") && request.path().contains(part);
+    }
+
+    private void before(String upload, Executable action) {
+        proxy.before(request -> isPut(request, upload), () -> assertDoesNotThrow(action));
+    }
+
+    @Test
+    void aRestoredRunKeepsPermanentCheckpointsAndTheOldFolderIsRefused() throws IOException {
+        save(run, 110);
+        save(run, 120);
+        catchUp(run);
+        Path second = dir.resolve("second");
+
+        assertThat(restore("second")).startsWith("step 120 was restored");
+        assertThat(Disk.list(second.resolve("checkpoints"))).containsExactly(checkpoint(second, 120));
+        assertThat(second.resolve("examples/train-0/行 1+%.bin")).hasContent("rows");
+        assertThat(second.resolve("examples/quarantine.jsonl")).isEmptyFile();
+        save(second, 130);
+        proxy.reset();
+        catchUp(second);
+
+        assertThat(proxy.requests())
+                .noneMatch(request -> isPut(request, "examples") || isPut(request, "step-00000120"));
+        assertThat(objects("manifest.json"))
+                .extracting(one -> one.parent().name())
+                .containsExactlyInAnyOrder("step-00000100", "step-00000120", "step-00000130");
+        assertThat(objects("token")).isEmpty();
+        assertThatThrownBy(() -> catchUp(run))
+                .isInstanceOf(MirrorConflict.class)
+                .hasMessageContainingAll(second.toString(), "step 130");
+        assertThatThrownBy(() -> restore("run")).hasMessageContaining("is in the way");
+    }
+
+    @Test
+    void aCheckpointUploadsOnlyTheEndOfALongHistory() throws IOException {
+        Path metrics = run.resolve("metrics.jsonl");
+        String history = "{\"step\":100000}\n".repeat(10 * FileUploads.BLOCK_BYTES / 16 - 1);
+        // the last line spans two blocks, and its first part is rewritten
+        Files.writeString(metrics, history + "{\"loss\":null            }\n");
+        try (MirrorWriter writer = writer(run)) {
+            writer.catchUp(step -> {});
+            Files.writeString(metrics, history + "{\"loss\":1.25            }\n{\"torn");
+            save(run, 110);
+            proxy.reset();
+            writer.catchUp(step -> {});
+        }
+
+        assertThat(proxy.requests())
+                .filteredOn(request -> isPut(request, "metrics"))
+                .hasSize(1);
+        assertThat(objects("metrics")).hasSize(11);
+        restore("second");
+        assertThat(Sha256.of(Files.readString(dir.resolve("second/metrics.jsonl"))))
+                .isEqualTo(Sha256.of(history + "{\"loss\":1.25            }\n"));
+    }
+
+    @Test
+    void aHalfWrittenOrDamagedCheckpointIsNotRestored() throws IOException {
+        proxy.fail(request -> isPut(request, "manifest.json"), 3, FaultyProxy.Fault.BREAK);
+        assertThatThrownBy(() -> catchUp(run)).isInstanceOf(S3Failure.class);
+        assertThat(restore("second")).isEqualTo("nothing");
+
+        save(run, 110);
+        proxy.fail(request -> isPut(request, "mirror.json"), 1, FaultyProxy.Fault.LOSE_ANSWER);
+        catchUp(run);
+        assertThat(objects(".safetensors")).hasSize(2);
+        S3Url part = objects("step-00000110/buckets").get(0);
+        byte[] bytes = storage.get(part, 1 << 24).orElseThrow().bytes();
+        bytes[bytes.length - 1] ^= 1;
+        storage.put(part, bytes);
+        assertThat(restore("second")).startsWith("step 100 was restored").contains("110");
+
+        storage.delete(objects(".bin"));
+        assertThatThrownBy(() -> restore("third")).hasMessageContainingAll("incomplete", ".bin is missing");
+        assertThat(dir.resolve("third/ledger.jsonl")).doesNotExist();
+
+        save(dir.resolve("second"), 110);
+        catchUp(dir.resolve("second"));
+        assertThat(restore("third")).startsWith("step 110 was restored");
+
+        storage.delete(objects("mirror.json"));
+        assertThatThrownBy(() -> restore("fourth")).hasMessageContaining("no mirror.json");
+    }
+
+    @Test
+    void aChapterOfAFolderWithFewerStepsWithdrawsTheMirrorsLaterCheckpoints() throws IOException {
+        byte[] ledgerAtStep100 = Files.readAllBytes(run.resolve("ledger.jsonl"));
+        save(run, 200);
+        catchUp(run);
+        Disk.delete(checkpoint(run, 200));
+        Files.write(run.resolve("ledger.jsonl"), ledgerAtStep100);
+        append(run, "ledger.jsonl", "{\"chapter\":2,\"after_step\":100}\n");
+        save(run, 110);
+
+        assertThat(catchUp(run)).isEqualTo(110);
+        assertThat(restore("second")).startsWith("step 110 was restored");
+    }
+
+    @Test
+    void aRollbackCheckpointStaysInTheMirrorAndARestoreWarnsOfDamagedSteps() throws IOException {
+        save(run, 110);
+        catchUp(run);
+        Disk.delete(checkpoint(run, 110));
+        append(
+                run,
+                "shard-checks.json",
+                """
+                {"version":1,"next":0,"fallback":110,"fallback_chosen_ms":0,"trusted":115,"damaged_file":"a.bin",
+                 "feeds":{},"incidents":[],"checked_after":[]}""");
+        save(run, 120);
+        save(run, 130);
+        catchUp(run);
+
+        assertThat(restore("second")).contains("115", "a.bin");
+        assertThat(checkpoint(dir.resolve("second"), 110)).exists();
+    }
+
+    @Test
+    void aChapterWithdrawsLaterCheckpointsAndItsStartIsRestored() throws IOException {
+        save(run, 200);
+        catchUp(run);
+        Disk.delete(checkpoint(run, 200));
+        append(run, "ledger.jsonl", "{\"chapter\":2,\"after_step\":100}\n");
+        save(run, 110);
+        before("ledger.jsonl", () -> Disk.delete(checkpoint(run, 110)));
+
+        assertThat(catchUp(run))
+                .as("although retention deleted it during the upload")
+                .isEqualTo(110);
+        restore("second");
+
+        Path second = dir.resolve("second");
+        assertThat(Disk.list(second.resolve("checkpoints")))
+                .containsExactly(checkpoint(second, 100), checkpoint(second, 110));
+        assertThat(Disk.list(run.resolve("checkpoints"))).containsExactly(checkpoint(run, 100));
+    }
+
+    @Test
+    void aWriterThatIsReplacedJustBeforeItsCommitChangesNothing() throws IOException {
+        try (MirrorWriter old = writer(run)) {
+            old.catchUp(step -> {});
+            restore("second");
+            Path second = dir.resolve("second");
+            save(second, 120);
+            assertThatThrownBy(() -> catchUp(second)).hasMessageContaining("is still running");
+
+            old.release();
+            save(run, 130);
+            before("mirror.json", () -> catchUp(second));
+            assertThatThrownBy(() -> old.catchUp(step -> {})).isInstanceOf(MirrorConflict.class);
+        }
+        assertThat(restore("third")).startsWith("step 120 was restored");
+    }
+
+    @Test
+    void theCheckpointsThatADamagedShardRollsBackToAreRestored() throws IOException {
+        for (long step = 110; step <= 140; step += 10) {
+            save(run, step);
+        }
+        append(
+                run,
+                ShardTrust.FILE,
+                """
+                {"version": 1, "next": 0, "fallback": 100, "fallback_chosen_ms": 0, "trusted": 125,
+                 "feeds": {}, "incidents": [], "checked_after": []}
+                """);
+        catchUp(run);
+        restore("second");
+
+        Path second = dir.resolve("second");
+        assertThat(Disk.list(second.resolve("checkpoints")))
+                .containsExactly(checkpoint(second, 100), checkpoint(second, 120), checkpoint(second, 140));
+    }
+
+    @Test
+    void aLinkIsNotFollowed() throws IOException {
+        Files.createSymbolicLink(run.resolve("tokenizer"), run.resolve("node"));
+
+        assertThatThrownBy(() -> catchUp(run)).hasMessageContaining("symbolic link");
+        assertThat(objects("token")).isEmpty();
+    }
+
+    @Test
+    void anUnreachableMirrorIsReportedAndCatchesUp() throws Exception {
+        List<RunNotice> events = new CopyOnWriteArrayList<>();
+        proxy.unreachable(true);
+        try (RunMirror running = new RunMirror(mirror(run), () -> writer(run))) {
+            running.start(events::add, () -> {});
+            await().atMost(Duration.ofMinutes(2)).until(() -> events.size() == 1);
+            proxy.unreachable(false);
+            await().atMost(Duration.ofMinutes(2)).until(() -> events.size() == 3);
+            proxy.unreachable(true);
+            save(run, 110);
+            running.finish().toCompletableFuture().get();
+        }
+
+        assertThat(events)
+                .extracting(event -> event.type().key())
+                .startsWith("mirror_failed", "mirrored", "mirror_recovered");
+        assertThat(events).anyMatch(event -> event.reason().endsWith("steel checkpoint mirror " + run));
+        assertThat(Disk.list(run.resolve("checkpoints"))).hasSize(2);
+    }
+
+    @Test
+    void aJobRestoresOnlyItsOwnRecipeAndOnlyWhatItMayRead() throws IOException {
+        append(run, "examples/rows.json", "{\"start\": \"" + dir.resolve("private") + "\"}");
+        catchUp(run);
+        Path job = dir.resolve("job");
+        TaskProgress silent = new TaskProgress() {
+            @Override
+            public void activity(String activity) {}
+
+            @Override
+            public void report(Reason progress) {}
+
+            @Override
+            public void part(Object part) {}
+        };
+        String same = recipeWithUpload("/new", "b", "c");
+        InputCheck confined = new Access(
+                        AccessSettings.from(ConfigFactory.load(), dir.resolve("node"), dir.resolve("jobs")),
+                        HubSettings.ofProcess(),
+                        ChildTasks.IN_PROCESS)
+                .restoreCheck(job, new JobInputs(List.of(), List.of(), List.of(), List.of()));
+
+        assertThatThrownBy(() -> new RestoreRun(mirror(job), recipeWithUpload("/new", "b", "d"), null)
+                        .run(proxy.settings(), silent))
+                .hasMessageContainingAll("another recipe", "data.train");
+        assertThatThrownBy(() -> new RestoreRun(mirror(job), same, confined).run(proxy.settings(), silent))
+                .hasMessageContainingAll(
+                        "checkpoint.mirror", dir.resolve("private").toString());
+        assertThat(job.resolve("examples")).doesNotExist();
+
+        new RestoreRun(mirror(job), same, null).run(proxy.settings(), silent);
+        assertThat(job.resolve(RunFolder.RECIPE)).content().endsWith(same);
+    }
+}

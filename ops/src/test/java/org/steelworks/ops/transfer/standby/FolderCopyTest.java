@@ -1,0 +1,254 @@
+package org.steelworks.ops.transfer.standby;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.FileTime;
+import java.util.Map;
+import java.util.SplittableRandom;
+import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.steelworks.ops.run.files.Copies;
+import org.steelworks.ops.run.files.FolderLock;
+import org.steelworks.ops.transfer.standby.StandbyProtocol.Change;
+import org.steelworks.ops.transfer.standby.StandbyProtocol.Copied;
+
+class FolderCopyTest {
+    private static final String RUN = "pretrain-0001";
+
+    @TempDir
+    private Path folder;
+
+    private final AtomicLong nowNs = new AtomicLong();
+    private Path theirs;
+    private Path ours;
+    private StandbyBook book;
+    private JobsFolder source;
+    private FolderCopy copy;
+
+    @BeforeEach
+    void make() throws IOException {
+        theirs = Files.createDirectories(folder.resolve("theirs")).toRealPath();
+        ours = Files.createDirectories(folder.resolve("ours")).toRealPath();
+        book = new StandbyBook(theirs, nowNs::get);
+        source = new JobsFolder(theirs, book, nowNs::get);
+        copy = new FolderCopy(ours, source);
+    }
+
+    private Path write(String name, byte[] bytes) throws IOException {
+        Path file = theirs.resolve(RUN).resolve(name);
+        Files.createDirectories(file.getParent());
+        return Files.write(file, bytes);
+    }
+
+    private static byte[] bytes(int length, long seed) {
+        byte[] bytes = new byte[length];
+        new SplittableRandom(seed).nextBytes(bytes);
+        return bytes;
+    }
+
+    /** All files of a run but its lock. */
+    private static Map<String, String> files(Path jobs) throws IOException {
+        Map<String, String> found = new TreeMap<>();
+        Path run = jobs.resolve(RUN);
+        try (Stream<Path> all = Files.walk(run)) {
+            for (Path file : all.filter(Files::isRegularFile).toList()) {
+                if (!file.endsWith(FolderLock.FILE)) {
+                    found.put(run.relativize(file).toString(), Files.readString(file, ISO_8859_1));
+                }
+            }
+        }
+        return found;
+    }
+
+    private void copyAll() throws IOException {
+        copy.records(RUN);
+        copy.rest(RUN);
+    }
+
+    @Test
+    void shouldRepairOnlyTheEndOfALongLog() throws IOException {
+        byte[] shared = bytes(JobsFolder.PIECE, 1);
+        Path own = Files.createDirectories(ours.resolve(RUN)).resolve("metrics.jsonl");
+        Path sameFile = Files.createLink(folder.resolve("link"), Files.write(own, shared));
+        int round = 0;
+        for (int end : new int[] {0, 900, 900, 300, 0, 500, 2 * JobsFolder.PIECE}) {
+            Path file = Files.write(write("metrics.jsonl", shared), bytes(end, ++round), StandardOpenOption.APPEND);
+            Files.setLastModifiedTime(file, FileTime.fromMillis(round));
+            copy.records(RUN);
+
+            assertThat(Files.mismatch(own, file)).isEqualTo(-1);
+            assertThat(Files.isSameFile(own, sameFile)).isTrue();
+        }
+        Path other = write("metrics.jsonl", bytes(3 * JobsFolder.PIECE, 99));
+        copy.records(RUN);
+        assertThat(Files.mismatch(own, other)).isEqualTo(-1);
+    }
+
+    @Test
+    void shouldMakeTheFolderWhatTheOtherIsHoweverThatChanges() throws IOException {
+        SplittableRandom random = new SplittableRandom(Long.getLong("steel.seed", 23));
+        for (int round = 0; round < 60; round++) {
+            String name = "file-" + random.nextInt(4) + (random.nextBoolean() ? ".jsonl" : "/part.bin");
+            Path file = theirs.resolve(RUN).resolve(name);
+            int length = random.nextInt(4) == 0 ? random.nextInt(2 * JobsFolder.PIECE) : random.nextInt(200);
+            if (Files.exists(file) && random.nextBoolean()) {
+                Files.write(file, bytes(length, round), StandardOpenOption.APPEND);
+            } else {
+                write(name, bytes(length, round));
+            }
+            // as file systems do whose clocks are exact
+            Files.setLastModifiedTime(file, FileTime.fromMillis(1_000_000 + round));
+            if (random.nextInt(3) > 0) {
+                copyAll();
+                assertThat(files(ours)).as("round %s", round).isEqualTo(files(theirs));
+            }
+        }
+    }
+
+    @Test
+    void shouldReplaceWhatAnotherCoordinatorWroteMeanwhile() throws IOException {
+        write("metrics.jsonl", "{\"step\":1}\n{\"step\":2,\"seconds\":0.5}\n{\"step\":3}\n".getBytes(UTF_8));
+        Files.createDirectories(ours.resolve(RUN));
+        Files.writeString(ours.resolve(RUN).resolve("metrics.jsonl"), "{\"step\":1}\n{\"step\":2,\"seconds\":0.7}\n");
+
+        copy.records(RUN);
+
+        assertThat(files(ours)).isEqualTo(files(theirs));
+    }
+
+    @Test
+    void shouldCopyWholeCheckpointsAndLetThemGoWithTheOther() throws IOException {
+        write("checkpoints/step-00000010/manifest.json", bytes(50, 1));
+        write("checkpoints/step-00000010/part-0.safetensors", bytes(JobsFolder.PIECE + 9, 2));
+        write("checkpoints/step-00000020.tmp/part-0.safetensors", bytes(9, 3));
+        write("plots/loss.svg.next", bytes(9, 4));
+        copyAll();
+        assertThat(files(ours).keySet())
+                .containsExactly(
+                        "checkpoints/step-00000010/manifest.json", "checkpoints/step-00000010/part-0.safetensors");
+
+        write("checkpoints/step-00000020/manifest.json", bytes(50, 4));
+        Files.move(theirs.resolve(RUN).resolve("checkpoints/step-00000010"), folder.resolve("gone"));
+        copyAll();
+        assertThat(files(ours).keySet()).containsExactly("checkpoints/step-00000020/manifest.json");
+
+        // the step was computed again from other data
+        write("checkpoints/step-00000020/manifest.json", bytes(51, 5));
+        copyAll();
+        assertThat(files(ours).get("checkpoints/step-00000020/manifest.json")).hasSize(51);
+
+        // nothing is left there: the copies are what the run goes on from
+        Files.move(theirs.resolve(RUN).resolve("checkpoints/step-00000020"), folder.resolve("gone-too"));
+        copyAll();
+        assertThat(files(ours)).hasSize(1);
+    }
+
+    @Test
+    void shouldHaveTheLedgerOfACheckpointBeforeIt() throws IOException {
+        write("ledger.jsonl", bytes(50, 1));
+        write("checkpoints/step-00000010/manifest.json", bytes(50, 2));
+
+        copy.rest(RUN);
+
+        assertThat(files(ours)).isEqualTo(files(theirs)).hasSize(2);
+    }
+
+    @Test
+    void shouldKeepACopyThatIsAheadAndLetTheOtherCatchUp() throws IOException {
+        Path ledger = write("ledger.jsonl", bytes(50, 1));
+        Files.setLastModifiedTime(ledger, FileTime.fromMillis(1_000));
+        write("checkpoints/step-00000010/manifest.json", bytes(50, 2));
+        Path wrong =
+                write("checkpoints/step-00000020/manifest.json", bytes(50, 3)).getParent();
+        copyAll();
+        // this node is away while the run goes on
+        Files.write(ledger, bytes(50, 4), StandardOpenOption.APPEND);
+        Files.move(wrong, wrong.resolveSibling("step-00000020.doubtful"));
+        write("checkpoints/step-00000090/manifest.json", bytes(50, 5));
+        Map<String, String> newest = files(theirs);
+
+        FolderCopy back = new FolderCopy(theirs, new JobsFolder(ours, book, nowNs::get));
+        assertThatThrownBy(() -> back.rest(RUN)).hasMessageContaining("has later steps");
+        assertThat(back.catchUp(RUN)).isFalse();
+        assertThat(copy.catchUp(RUN)).isTrue();
+        assertThat(files(ours)).isEqualTo(newest).isEqualTo(files(theirs));
+    }
+
+    @Test
+    void shouldFollowASuccessorThatHasFewerStepsSoFar() throws IOException {
+        Files.setLastModifiedTime(write("ledger.jsonl", bytes(90, 1)), FileTime.fromMillis(1_000));
+        copyAll();
+        write("ledger.jsonl", bytes(50, 2));
+
+        copyAll();
+        assertThat(files(ours)).isEqualTo(files(theirs));
+    }
+
+    @Test
+    void shouldNotTouchAFolderInWhichSomebodyWorks() throws IOException {
+        write("ledger.jsonl", bytes(50, 1));
+        Files.createDirectories(ours.resolve(RUN));
+        try (FolderLock lock = FolderLock.borrow(ours.resolve(RUN))) {
+            assertThatThrownBy(() -> copy.records(RUN)).isInstanceOf(IOException.class);
+            assertThat(files(ours)).isEmpty();
+        }
+    }
+
+    @Test
+    void shouldListRunsWithTheirStagesAndLeaveCleaningsOut() throws IOException {
+        for (String run : new String[] {"pretrain-0001", "prepare-0002", "pipeline-0003/1-sft", "pipeline-0003"}) {
+            Files.createDirectories(theirs.resolve(run));
+            Files.createFile(theirs.resolve(run).resolve(FolderLock.FILE));
+        }
+        Files.createFile(theirs.resolve("pipeline-0003/1-sft/ledger.jsonl"));
+
+        assertThat(source.runs("")).containsExactly("pipeline-0003", "pipeline-0003/1-sft", "pretrain-0001");
+        assertThat(source.runs("pipeline-0003/1-sft")).containsExactly("pretrain-0001");
+        assertThat(source.files("pipeline-0003", true, ""))
+                .as("a run of its own")
+                .isEmpty();
+        assertThat(source.active()).isEmpty();
+        try (FolderLock lock = FolderLock.borrow(theirs.resolve(RUN))) {
+            assertThat(source.active()).containsExactly(new Change(RUN, 0));
+        }
+        assertThat(source.active()).as("its last lines are to be copied").hasSize(1);
+        nowNs.addAndGet(600_000_000_000L);
+        assertThat(source.active()).isEmpty();
+    }
+
+    @Test
+    void shouldWaitForThoseThatKeepUpAndForNobodyElse() {
+        Copies run = book.of(theirs.resolve(RUN));
+        long first = run.changed();
+        assertThat(run.have(first, true)).as("nobody copies").isTrue();
+
+        book.copied(new Copied("node-2", RUN, first, false));
+        long second = run.changed();
+        assertThat(run.have(first, true)).isTrue();
+        assertThat(run.have(second, false)).isFalse();
+        book.copied(new Copied("node-2", RUN, second, false));
+        book.copied(new Copied("node-2", RUN, first, true));
+        assertThat(run.have(second, false)).isTrue();
+        assertThat(run.have(second, true))
+                .as("its checkpoints are on their way")
+                .isFalse();
+
+        book.copied(new Copied("node-2", RUN, -1, true));
+        assertThat(run.have(second, true)).as("it cannot take them").isTrue();
+        book.copied(new Copied("node-2", RUN, first, false));
+        nowNs.addAndGet(StandbyBook.SILENT_NS + 1);
+        assertThat(run.have(second, false)).as("it is silent").isTrue();
+        assertThat(book.of(folder.resolve("elsewhere")).have(9, true)).isTrue();
+    }
+}
