@@ -79,7 +79,6 @@
       <dependency><groupId>org.bouncycastle</groupId><artifactId>bcpkix-jdk18on</artifactId><version>${bouncycastle.version}</version></dependency>
       <dependency><groupId>org.steelworks</groupId><artifactId>model</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>org.steelworks</groupId><artifactId>cluster-core</artifactId><version>${project.version}</version></dependency>
-      <dependency><groupId>org.steelworks</groupId><artifactId>model</artifactId><version>${project.version}</version><type>test-jar</type><scope>test</scope></dependency>
       <dependency><groupId>org.steelworks</groupId><artifactId>cluster-core</artifactId><version>${project.version}</version><type>test-jar</type><scope>test</scope></dependency>
       <dependency><groupId>org.steelworks</groupId><artifactId>text</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>org.steelworks</groupId><artifactId>text</artifactId><version>${project.version}</version><type>test-jar</type><scope>test</scope></dependency>

@@ -22,7 +22,6 @@
 
   <dependencies>
     <dependency><groupId>org.steelworks</groupId><artifactId>model</artifactId></dependency>
-    <dependency><groupId>org.steelworks</groupId><artifactId>model</artifactId><type>test-jar</type><scope>test</scope></dependency>
     <dependency><groupId>org.apache.pekko</groupId><artifactId>pekko-actor-typed_2.13</artifactId></dependency>
     <dependency><groupId>org.apache.pekko</groupId><artifactId>pekko-cluster-typed_2.13</artifactId></dependency>
     <dependency><groupId>org.apache.pekko</groupId><artifactId>pekko-cluster-tools_2.13</artifactId></dependency>
@@ -53,6 +52,15 @@
   </dependencies>
 
   <build>
+    <testResources>
+      <testResource><directory>src/test/resources</directory></testResource>
+      <!-- The test kit is copied. With a test-jar dependency, "mvn compile" would fail in the plugins below, which resolve the test scope. -->
+      <testResource>
+        <directory>model/target/test-classes</directory>
+        <includes><include>**/testkit/*</include><include>logback-test.xml</include></includes>
+        <excludes><exclude>**/*Test.class</exclude><exclude>**/*Test$*.class</exclude></excludes>
+      </testResource>
+    </testResources>
     <plugins>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId><artifactId>maven-jar-plugin</artifactId>

@@ -33,7 +33,7 @@
     <dependency><groupId>org.apache.arrow</groupId><artifactId>arrow-format</artifactId></dependency>
     <dependency><groupId>org.apache.poi</groupId><artifactId>poi</artifactId></dependency>
     <dependency><groupId>org.xerial.snappy</groupId><artifactId>snappy-java</artifactId></dependency>
-    <dependency><groupId>org.steelworks</groupId><artifactId>model</artifactId><type>test-jar</type><scope>test</scope></dependency>
+    <dependency><groupId>org.steelworks</groupId><artifactId>cluster-core</artifactId><type>test-jar</type><scope>test</scope></dependency>
     <dependency><groupId>org.steelworks</groupId><artifactId>text</artifactId><type>test-jar</type><scope>test</scope></dependency>
     <dependency><groupId>org.apache.pekko</groupId><artifactId>pekko-actor-testkit-typed_2.13</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.apache.pekko</groupId><artifactId>pekko-stream-testkit_2.13</artifactId><scope>test</scope></dependency>
