@@ -80,6 +80,14 @@ class CheckpointCommandsTest {
     }
 
     @Test
+    void shouldRefuseAStepThatTheGivenCheckpointDoesNotHave() {
+        CliRun hash = CliRun.of("checkpoint", "hash", run.resolve("checkpoints/step-00000020"), "--step", 10);
+
+        assertThat(hash.exitCode()).isNotZero();
+        assertThat(hash.err()).contains("step 20, not of step 10");
+    }
+
+    @Test
     void whatIsNotThereIsNamed() {
         assertThat(CliRun.of("checkpoint", "hash", folder.resolve("none")).exitCode())
                 .isEqualTo(4);

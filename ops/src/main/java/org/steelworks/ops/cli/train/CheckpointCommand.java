@@ -202,6 +202,11 @@ public final class CheckpointCommand implements Runnable {
         }
         CheckpointLocation.Found found = CheckpointLocation.find(folder);
         found.passedOver().forEach(spec.commandLine().getErr()::println);
+        long foundStep = found.checkpoint().manifest().facts().step();
+        if (step != null && step != foundStep) {
+            throw new NoSuchFileException(dir + " is the checkpoint of step " + foundStep + ", not of step " + step
+                    + ": give the run's folder, or omit --step");
+        }
         return found.checkpoint();
     }
 }
