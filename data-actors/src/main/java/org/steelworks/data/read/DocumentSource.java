@@ -114,7 +114,7 @@ final class DocumentSource implements RecordSource {
             }
             afterReturn = b == '\r';
             boolean begins = (b & 0xC0) != 0x80;
-            if (begins && (count == characters || size >= longest - 4)) {
+            if (size >= longest || (begins && (count == characters || size >= longest - 4))) {
                 afterReturn = false;
                 return false;
             }

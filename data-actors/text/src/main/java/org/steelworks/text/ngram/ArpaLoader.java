@@ -68,6 +68,9 @@ final class ArpaLoader {
             }
             counts.add(Long.parseLong(count.group(2)));
         }
+        if (counts.isEmpty()) {
+            throw file.fault("expected \"ngram 1=\" and a number");
+        }
         if (counts.size() < 2 || counts.get(0) >= Integer.MAX_VALUE) {
             throw file.fault("the model has n-grams up to length " + counts.size() + " and " + counts.get(0)
                     + " words; it needs two lengths and fewer than " + Integer.MAX_VALUE + " words");

@@ -86,6 +86,7 @@ final class LanguageModelTest {
             delimiter = '|',
             quoteCharacter = '\0',
             value = {
+                "ngram 1=5 |  | expected \"ngram 1=\"",
                 "ngram 2=2 | ngram 2=3 | line 16: expected a number, found \"\\end\\",
                 "ngram 2=2 | ngram 2=1 | line 14: expected \\end\\, found \"-0.5",
                 "ngram 2=2 | ngram 3=2 | line 3: expected \"ngram 2=\"",

@@ -64,7 +64,7 @@ final class Comparison {
         if (Arithmetic.isNumber(left) && Arithmetic.isNumber(right)) {
             return left instanceof Double || right instanceof Double
                     ? Double.compare(Arithmetic.decimal(left) + 0.0, Arithmetic.decimal(right) + 0.0)
-                    : Long.compare(Arithmetic.whole(left), Arithmetic.whole(right));
+                    : Arithmetic.integer(left).compareTo(Arithmetic.integer(right));
         }
         if (left instanceof MarkedText a && right instanceof MarkedText b) {
             run.spend(Math.min(a.length(), b.length()));

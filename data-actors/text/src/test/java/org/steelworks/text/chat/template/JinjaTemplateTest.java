@@ -7,6 +7,7 @@ import com.fasterxml.jackson.core.type.TypeReference;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
+import java.math.BigInteger;
 import java.time.LocalDateTime;
 import java.util.Collections;
 import java.util.HashMap;
@@ -152,6 +153,16 @@ class JinjaTemplateTest {
                 .isInstanceOf(RefusedConversation.class);
         assertThat(render("{{ " + "(1 + ".repeat(36) + "1" + ")".repeat(36) + " }}", Map.of()))
                 .isEqualTo("37");
+    }
+
+    @Test
+    void shouldCompareAHugeIntegerButRefuseArithmeticOnIt() {
+        Map<String, Object> values = Map.of("n", BigInteger.TEN.pow(30));
+
+        assertThat(render("{{ n > 5 }}", values)).isEqualTo("True");
+        assertThatThrownBy(() -> render("{{ n + 1 }}", values))
+                .isInstanceOf(RefusedConversation.class)
+                .hasMessageContaining("more than 64 bits");
     }
 
     @Test

@@ -1,5 +1,6 @@
 package org.steelworks.text.chat.template.value;
 
+import java.math.BigInteger;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -10,6 +11,9 @@ public final class Arithmetic {
     public static Object of(Run run, String sign, Object left, Object right) {
         if (left instanceof Undefined || right instanceof Undefined) {
             throw run.failure(((Undefined) (left instanceof Undefined ? left : right)).why());
+        }
+        if (left instanceof BigInteger || right instanceof BigInteger) {
+            throw run.failure("it computes with an integer of more than 64 bits");
         }
         if (isNumber(left) && isNumber(right)) {
             return numbers(run, sign, left, right);
@@ -103,7 +107,11 @@ public final class Arithmetic {
         return value instanceof Boolean truth ? truth ? 1 : 0 : (Long) value;
     }
 
+    public static BigInteger integer(Object value) {
+        return value instanceof BigInteger large ? large : BigInteger.valueOf(whole(value));
+    }
+
     public static double decimal(Object value) {
-        return value instanceof Double number ? number : whole(value);
+        return value instanceof Number number ? number.doubleValue() : whole(value);
     }
 }
