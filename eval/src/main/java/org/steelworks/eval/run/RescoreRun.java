@@ -121,7 +121,8 @@ public final class RescoreRun {
     private static Optional<ExamPart> part(String task, String split) {
         for (ChoiceExam exam : ChoiceExam.values()) {
             String chat = exam.key() + "_chat";
-            for (String group : List.of(chat + REASONED, chat)) {
+            String suffix = split.equals(exam.split()) ? "" : "_" + split;
+            for (String group : List.of(chat + REASONED + suffix, chat + REASONED, chat + suffix, chat)) {
                 if (task.startsWith(group + "_")) {
                     return Optional.of(
                             new ExamPart(exam, Style.ORIGINAL, group, split, task.substring(group.length() + 1)));
@@ -163,7 +164,7 @@ public final class RescoreRun {
                         .toList();
                 int right = ChoiceItem.LETTERS.indexOf(doc.path("Answer").asText());
                 ChoiceItem item = new ChoiceItem(task, doc.path("Question").asText(), options, right);
-                ChatExamRun.judge(line, item, of.exam(), of.group().endsWith(REASONED));
+                ChatExamRun.judge(line, item, of.exam(), of.group().contains(REASONED));
             } else {
                 Gsm8kRun.judge(line);
             }

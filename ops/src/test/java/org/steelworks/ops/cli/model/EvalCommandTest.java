@@ -66,6 +66,16 @@ class EvalCommandTest {
     }
 
     @Test
+    void shouldRescoreAnotherSplitUnderItsOwnGroup() throws IOException {
+        Files.move(exam.resolve("test"), exam.resolve("dev"));
+        CliRun first = eval("cmmlu", "--chat", "--partial", "--split", "dev");
+
+        assertThat(CliRun.of("eval", "rescore", folder.resolve("out")).out())
+                .contains("cmmlu_chat_dev_arts")
+                .isEqualTo(first.out());
+    }
+
+    @Test
     void whatIsNeededIsNamedTogether() {
         CliRun run = CliRun.of("eval", "--tasks", "cmmlu", "--out", folder);
 
