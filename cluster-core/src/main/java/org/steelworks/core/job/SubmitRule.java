@@ -113,7 +113,7 @@ final class SubmitRule {
                 recipe.resolvedYaml(),
                 folder,
                 submit.priority(),
-                trains ? recipe.spec().train().steps() : 0,
+                trains ? recipe.training().train().steps() : 0,
                 trains ? recipe.spec().cluster().minWorkers() : 0,
                 trains ? recipe.spec().cluster().maxWorkers() : 0,
                 submit.owner(),

@@ -128,6 +128,7 @@ public final class ProtocolVocabulary implements KryoVocabulary {
                 Arithmetic.class,
                 LoraSpec.class,
                 TrainSpec.ReduceDtype.class,
-                StepNotice.Waited.class);
+                StepNotice.Waited.class,
+                ObjectiveSpec.Sft.class);
     }
 }

@@ -57,7 +57,7 @@ public record RunAssignment(
      */
     public static RunAssignment of(
             RunId run,
-            RunSpec spec,
+            RunSpec.Training spec,
             String checkpoints,
             int weightsDigestEvery,
             LongPredicate snapshotDue,

@@ -7,6 +7,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.steelworks.core.recipe.RecipeReader;
 import org.steelworks.core.spec.FeedForwardKind;
 import org.steelworks.core.spec.FeedForwardSpec;
 import org.steelworks.core.spec.LoraSpec;
@@ -29,7 +30,8 @@ class ArithmeticTest {
     void shouldChangeOnlyTheFingerprintsOfNewRunsThatItAffects(
             String family, RunKind kind, Arithmetic stored, Arithmetic fresh) {
         ModelSpec model = dense(family);
-        ObjectiveSpec objective = kind == null ? null : new ObjectiveSpec(kind, 8, null, null);
+        ObjectiveSpec objective =
+                kind == null ? null : RecipeReader.objective(kind, List.of()).withSampleLength(8);
 
         assertThat(Arithmetic.V2.forRun(model, objective)).isEqualTo(stored);
         assertThat(Arithmetic.NEWEST.forRun(model, objective)).isEqualTo(fresh);
@@ -45,7 +47,7 @@ class ArithmeticTest {
                 .feedForward(FeedForwardSpec.steel(FeedForwardKind.SOFTMOE_V3, MlpKind.SENET, 24, 1, 6, 1))
                 .build();
         List<ModelSpec> models = List.of(qwen2, steel, dense("llama"), qwen2.withLora(LoraSpec.onAll(qwen2, 2, 2)));
-        ObjectiveSpec sft = new ObjectiveSpec(RunKind.SFT, 8, null, null);
+        ObjectiveSpec sft = new ObjectiveSpec(8, new ObjectiveSpec.Sft());
 
         assertThat(models)
                 .allMatch(model -> Arithmetic.NEWEST.forRun(model, sft).skipsMaskedLogits(model));

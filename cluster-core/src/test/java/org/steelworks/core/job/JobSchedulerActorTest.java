@@ -202,8 +202,8 @@ class JobSchedulerActorTest {
         assertThat(run.workers()).isEqualTo(2);
         assertThat(run.resume()).isFalse();
         assertThat(run.fence()).isEqualTo(1);
-        assertThat(run.recipe().spec().train().steps()).isEqualTo(20);
-        assertThat(run.recipe().spec().data().train().get(0).path())
+        assertThat(run.recipe().training().train().steps()).isEqualTo(20);
+        assertThat(run.recipe().training().data().train().get(0).path())
                 .isEqualTo(folder.resolve("shards").toString());
 
         run.replyTo().tell(new RunUpdate.Progress(3, 20, 5.5, 1200, 1, 2));

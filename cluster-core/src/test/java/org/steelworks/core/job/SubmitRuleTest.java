@@ -17,7 +17,6 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.steelworks.core.id.JobId;
 import org.steelworks.core.job.JobAnswer.Cause;
 import org.steelworks.core.recipe.Recipe;
-import org.steelworks.core.spec.RunKind;
 import org.steelworks.core.spec.RunSpec;
 
 class SubmitRuleTest {
@@ -158,7 +157,7 @@ class SubmitRuleTest {
         assertThat(((SubmitRule.Refuse) asked(table, new JobOwner("eve", 0, 1))).answer())
                 .satisfies(answer -> assertThat(answer.cause()).isEqualTo(Cause.INVALID_ARGUMENT))
                 .satisfies(answer -> assertThat(answer.reason()).contains("needs 2 workers"));
-        RunSpec pipeline = new RunSpec(RunKind.PIPELINE, null, null, null, null, null);
+        RunSpec pipeline = new RunSpec.Pipeline(null);
         assertThat(asked(table, new JobOwner("eve", 0, 1), new Recipe(pipeline, List.of(), List.of(recipe))))
                 .as("a stage needs more")
                 .isInstanceOf(SubmitRule.Refuse.class);

@@ -122,7 +122,7 @@ class JobsInRecoveryActorTest {
         }
         RunAssignment assignment = RunAssignment.of(
                 new RunId(request.job().value()),
-                request.recipe().spec(),
+                request.recipe().training(),
                 "/checkpoints",
                 1,
                 step -> step == LAST,

@@ -53,9 +53,9 @@ class LargestRunSystemTest {
     }
 
     public static void main(String[] arguments) {
-        RunSpec spec = new RecipeReader(path -> ModelConfigReader.read(MODEL, "config.json"))
+        RunSpec.Training spec = new RecipeReader(path -> ModelConfigReader.read(MODEL, "config.json"))
                 .read(RECIPE, "r.yaml", Path.of("").toAbsolutePath(), Overrides.none())
-                .spec();
+                .training();
         RunAssignment run =
                 RunAssignment.of(new RunId("largest"), spec, "/checkpoints", 10, step -> false, 0, WORKERS, 1);
 

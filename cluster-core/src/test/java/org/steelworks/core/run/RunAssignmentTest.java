@@ -42,8 +42,8 @@ class RunAssignmentTest {
 
     private RunSetup setup(String recipe) {
         RecipeReader reader = new RecipeReader(path -> TestModels.small().build());
-        RunSpec spec =
-                reader.read(recipe, "recipe.yaml", folder, Overrides.none()).spec();
+        RunSpec.Training spec =
+                reader.read(recipe, "recipe.yaml", folder, Overrides.none()).training();
         return RunAssignment.of(new RunId("run"), spec, "", 1, step -> false, 0, 1, 1)
                 .setup();
     }

@@ -95,9 +95,9 @@ class RunCoordinatorActorTest {
 
     private RunAssignment assignment(int granted, long fence) {
         try {
-            RunSpec spec = new RecipeReader(path -> MODEL)
+            RunSpec.Training spec = new RecipeReader(path -> MODEL)
                     .read(RECIPE, "recipe.yaml", folder, Overrides.none())
-                    .spec();
+                    .training();
             return RunAssignment.of(
                     new RunId("run-1"), spec, "/checkpoints", 1, step -> step == LAST, 0, granted, fence);
         } catch (org.steelworks.core.recipe.RecipeException e) {

@@ -66,15 +66,25 @@ public record UpdateRows(MicroBatch batch, int[] order, double[] advantages, flo
      * @param reference what it thinks of these rows; asked where that matters
      */
     TokenObjective objective(ObjectiveSpec objective, Function<MicroBatch, TokenObjective.Seen> reference) {
-        if (objective.dpo() != null) {
-            TokenObjective.Seen seen = reference.apply(batch);
-            double[] sums =
-                    IntStream.range(0, seen.rows()).mapToDouble(seen::sum).toArray();
-            return new DpoLoss(objective.dpo(), sums);
-        }
-        float[] other =
-                objective.grpo().kl() == 0 ? null : reference.apply(batch).logProbs();
-        return new GrpoLoss(objective.grpo(), advantages, before, other);
+        return objective
+                .method()
+                .match(
+                        sft -> {
+                            throw new IllegalArgumentException("SFT uses the next-token loss");
+                        },
+                        dpo -> {
+                            TokenObjective.Seen seen = reference.apply(batch);
+                            return new DpoLoss(
+                                    dpo,
+                                    IntStream.range(0, seen.rows())
+                                            .mapToDouble(seen::sum)
+                                            .toArray());
+                        },
+                        grpo -> new GrpoLoss(
+                                grpo,
+                                advantages,
+                                before,
+                                grpo.kl() == 0 ? null : reference.apply(batch).logProbs()));
     }
 
     /** Sums over the learnt tokens of each given row, fp32 [B], named {@code logps}. */

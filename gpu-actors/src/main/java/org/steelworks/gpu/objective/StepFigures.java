@@ -14,7 +14,7 @@ public final class StepFigures {
 
     /** Digest of the answers and rewards of a step; null where the run writes none. */
     public static Digest128 answers(ObjectiveSpec objective, List<Double> sums) {
-        if (objective == null || objective.grpo() == null || sums.isEmpty()) {
+        if (objective == null || objective.kind() != RunKind.GRPO || sums.isEmpty()) {
             return null;
         }
         int first = GrpoLoss.Figure.DIGEST.ordinal();
@@ -35,7 +35,7 @@ public final class StepFigures {
         if (objective.kind() == RunKind.SFT) {
             figures.put("learnt_tokens", sums.get(0));
         }
-        if (objective.dpo() != null) {
+        if (objective.kind() == RunKind.DPO) {
             double pairs = sums.get(DpoLoss.Figure.PAIRS.ordinal());
             double chosen = sums.get(DpoLoss.Figure.REWARD_CHOSEN.ordinal()) / pairs;
             double rejected = sums.get(DpoLoss.Figure.REWARD_REJECTED.ordinal()) / pairs;
@@ -46,7 +46,7 @@ public final class StepFigures {
             figures.put("logp_chosen", sums.get(DpoLoss.Figure.LOGP_CHOSEN.ordinal()) / pairs);
             figures.put("logp_rejected", sums.get(DpoLoss.Figure.LOGP_REJECTED.ordinal()) / pairs);
         }
-        if (objective.grpo() != null) {
+        if (objective.kind() == RunKind.GRPO) {
             double answers = sums.get(GrpoLoss.Figure.ANSWERS.ordinal());
             double prompts = sums.get(GrpoLoss.Figure.PROMPTS.ordinal());
             double tokens = sums.get(GrpoLoss.Figure.TOKENS.ordinal());

@@ -5,6 +5,7 @@ import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.model.VectorKind;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.ObjectiveSpec;
+import org.steelworks.core.spec.RunKind;
 import org.steelworks.core.spec.TrainSpec;
 
 /**
@@ -28,7 +29,7 @@ record PassShape(int rows, int length, long tokens, long logits, boolean entropi
      */
     static PassShape of(ModelSpec model, TrainSpec train, ObjectiveSpec objective, int length) {
         boolean compares = objective != null && objective.needsStart();
-        if (objective != null && objective.grpo() != null) {
+        if (objective != null && objective.kind() == RunKind.GRPO) {
             ObjectiveSpec.Grpo grpo = objective.grpo();
             int rows = grpo.completions();
             long answers = (long) rows * grpo.newTokens();
@@ -37,7 +38,7 @@ record PassShape(int rows, int length, long tokens, long logits, boolean entropi
             return new PassShape(rows, length, tokens, answers, grpo.entropy() != 0, compares, generated);
         }
         // with stored reference values a pass has one pair, whose prompt may be short
-        int rows = objective == null || objective.dpo() == null
+        int rows = objective == null || objective.kind() != RunKind.DPO
                 ? train.microBatch()
                 : compares ? 2 * train.microBatch() : 2;
         return new PassShape(rows, length, (long) rows * length, (long) rows * length, false, compares, 0);

@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.Optional;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.spec.ObjectiveSpec;
+import org.steelworks.core.spec.RunKind;
 import org.steelworks.core.spec.TrainSpec;
 
 /**
@@ -59,7 +60,7 @@ public record TrainingFit(
         if (objective == null) {
             return 1;
         }
-        return objective.grpo() != null ? 0 : 1.0 / objective.rows();
+        return objective.kind() == RunKind.GRPO ? 0 : 1.0 / objective.rows();
     }
 
     private DevicePlan plan(int positions, int logitRows) {
@@ -90,7 +91,9 @@ public record TrainingFit(
         List<String> changes = changes(leanest);
         String also = changes.isEmpty() ? "" : ", and set " + String.join(", ", changes);
         DevicePlan plan = with(leanest, length).plan(length, headChunkRows);
-        if (plan.weights() + plan.gradients() < gpu.usableBytes() && objective != null && objective.grpo() != null) {
+        if (plan.weights() + plan.gradients() < gpu.usableBytes()
+                && objective != null
+                && objective.kind() == RunKind.GRPO) {
             return "lower grpo.completions or grpo.new_tokens" + also;
         }
         for (int shorter = length / 2; shorter > 0; shorter /= 2) {

@@ -25,7 +25,6 @@ import org.steelworks.core.leaf.LeafTree;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.protocol.RunSetup;
 import org.steelworks.core.reward.RewardFunction;
-import org.steelworks.core.spec.RunKind;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.core.step.LeafSums;
 import org.steelworks.core.tensor.AlignedBuffers;
@@ -232,14 +231,22 @@ public final class RunDevice implements AutoCloseable {
     }
 
     private LeafWork work(RunSetup setup) {
-        if (setup.objective() == null || setup.objective().kind() == RunKind.SFT) {
-            return new TokenWork(decoder, setup, CausalLmLoss.of(setup.train()));
+        Supplier<LeafWork> nextToken = () -> new TokenWork(decoder, setup, CausalLmLoss.of(setup.train()));
+        if (setup.objective() == null) {
+            return nextToken.get();
         }
         Supplier<DeviceVectors> start = setup.objective().needsStart() ? reference::weights : null;
-        if (setup.objective().dpo() != null) {
-            this.pairs = new DpoWork(decoder, setup, start);
-            return pairs;
-        }
+        return setup.objective()
+                .method()
+                .match(sft -> nextToken.get(), dpo -> dpoWork(setup, start), grpo -> grpoWork(setup, start));
+    }
+
+    private LeafWork dpoWork(RunSetup setup, Supplier<DeviceVectors> start) {
+        this.pairs = new DpoWork(decoder, setup, start);
+        return pairs;
+    }
+
+    private LeafWork grpoWork(RunSetup setup, Supplier<DeviceVectors> start) {
         Rollouts rollouts = new Rollouts(decoder, setup, compute.threads());
         this.answers = new GrpoWork(decoder, setup, rollouts, judge, start, prompt -> listener.answered(prompt));
         return answers;

@@ -9,13 +9,12 @@ import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.spec.FeedForwardSpec;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.ObjectiveSpec;
-import org.steelworks.core.spec.RunKind;
 import org.steelworks.core.spec.TrainSpec;
 
 class GpuBudgetTest {
     private static final long GIB = 1L << 30;
     private static final GpuBudget CARD = GpuBudget.ofSize(24 * GIB);
-    private static final ObjectiveSpec SFT = new ObjectiveSpec(RunKind.SFT, 8193, null, null);
+    private static final ObjectiveSpec SFT = new ObjectiveSpec(8193, new ObjectiveSpec.Sft());
 
     /** Llama 3.1 8B, with biases for query, key and value. */
     private static final ModelSpec MODEL = ModelSpec.builder()

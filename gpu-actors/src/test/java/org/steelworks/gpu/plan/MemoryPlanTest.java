@@ -9,7 +9,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.spec.ObjectiveSpec;
-import org.steelworks.core.spec.RunKind;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.gpu.fixture.GoldenFiles;
 import org.steelworks.gpu.fixture.TinyModels;
@@ -117,14 +116,12 @@ class MemoryPlanTest {
     }
 
     private static ObjectiveSpec pairs(boolean kept) {
-        return new ObjectiveSpec(RunKind.DPO, 100, new ObjectiveSpec.Dpo(0.1, 0, false, 0, "", kept), null);
+        return new ObjectiveSpec(100, new ObjectiveSpec.Dpo(0.1, 0, false, 0, "", kept));
     }
 
     private static ObjectiveSpec answers(int completions, int newTokens) {
         return new ObjectiveSpec(
-                RunKind.GRPO,
                 100,
-                null,
                 new ObjectiveSpec.Grpo(
                         completions,
                         48 - newTokens,

@@ -14,7 +14,6 @@ import org.steelworks.core.example.PairSample;
 import org.steelworks.core.id.RunId;
 import org.steelworks.core.protocol.RunSetup;
 import org.steelworks.core.spec.ObjectiveSpec;
-import org.steelworks.core.spec.RunKind;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.core.tensor.HostTensor;
 import org.steelworks.gpu.fixture.GoldenFiles;
@@ -78,7 +77,7 @@ class DpoWorkTest {
                 "",
                 1,
                 0,
-                new ObjectiveSpec(RunKind.DPO, PairSample.length(40), DPO, null));
+                new ObjectiveSpec(PairSample.length(40), DPO));
     }
 
     @Test

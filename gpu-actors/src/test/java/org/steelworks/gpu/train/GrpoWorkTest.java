@@ -19,7 +19,6 @@ import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.protocol.RunSetup;
 import org.steelworks.core.reward.RewardFunction;
 import org.steelworks.core.spec.ObjectiveSpec;
-import org.steelworks.core.spec.RunKind;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.gpu.fixture.OnDevice;
 import org.steelworks.gpu.kernel.KernelLibrary;
@@ -78,7 +77,7 @@ class GrpoWorkTest {
         RunSetup plain = ApartDeviceTest.setup("raw_raw_gqa2", TrainSpec.Precision.FP32);
         ObjectiveSpec.Grpo grpo =
                 new ObjectiveSpec.Grpo(4, 20, 6, 1, 1, 0.2, 0, entropy, true, mean, "gsm8k", List.of(), false, false);
-        ObjectiveSpec objective = new ObjectiveSpec(RunKind.GRPO, LENGTH, null, grpo);
+        ObjectiveSpec objective = new ObjectiveSpec(LENGTH, grpo);
         RunSetup setup = new RunSetup(plain.run(), plain.model(), plain.train(), 26, "", "", 1, 0, objective)
                 .with(Arithmetic.V2);
         int[] samples = IntStream.of(9, 5, 1)

@@ -13,7 +13,6 @@ import org.steelworks.core.generation.Arithmetic;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.protocol.RunSetup;
 import org.steelworks.core.spec.ObjectiveSpec;
-import org.steelworks.core.spec.RunKind;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.gpu.fixture.OnDevice;
 import org.steelworks.gpu.generate.Sampling;
@@ -50,15 +49,7 @@ class RolloutsTest {
         ObjectiveSpec.Grpo grpo = new ObjectiveSpec.Grpo(
                 4, 20, NEW_TOKENS, 1, 1, 0.2, 0, 0, true, ObjectiveSpec.Mean.TOKEN, "gsm8k", List.of(), false, false);
         RunSetup setup = new RunSetup(
-                        plain.run(),
-                        plain.model(),
-                        plain.train(),
-                        26,
-                        "",
-                        "",
-                        1,
-                        0,
-                        new ObjectiveSpec(RunKind.GRPO, 40, null, grpo))
+                        plain.run(), plain.model(), plain.train(), 26, "", "", 1, 0, new ObjectiveSpec(40, grpo))
                 .with(arithmetic);
         List<Rollouts.Group> groups = IntStream.of(1, 20, 7)
                 .mapToObj(length -> new Rollouts.Group(

@@ -20,6 +20,7 @@ import org.steelworks.core.generation.Base;
 import org.steelworks.core.generation.Decision;
 import org.steelworks.core.id.RunId;
 import org.steelworks.core.protocol.RunSetup;
+import org.steelworks.core.recipe.RecipeReader;
 import org.steelworks.core.spec.ClusterSpec;
 import org.steelworks.core.spec.FeedForwardKind;
 import org.steelworks.core.spec.FeedForwardSpec;
@@ -172,18 +173,13 @@ class WorkerEngineTest {
         int length = plain.sequenceLength();
         ObjectiveSpec objective =
                 switch (kind) {
-                    case SFT -> new ObjectiveSpec(kind, length, null, null);
+                    case SFT -> RecipeReader.objective(kind, List.of()).withSampleLength(length);
                     case DPO ->
                         new ObjectiveSpec(
-                                kind,
-                                PairSample.length(length),
-                                new ObjectiveSpec.Dpo(0.1, 0, false, 0, "", false),
-                                null);
+                                PairSample.length(length), new ObjectiveSpec.Dpo(0.1, 0, false, 0, "", false));
                     case GRPO ->
                         new ObjectiveSpec(
-                                kind,
                                 length,
-                                null,
                                 new ObjectiveSpec.Grpo(
                                         4,
                                         TestSamples.PROMPT,

@@ -54,7 +54,7 @@ class BaseModelTest {
     void shouldTrainAndExportThePlainFormatWithoutChatMlTokens(String kind) throws IOException {
         removeChatMl();
         Path run = TinyModel.writeRun(folder.resolve("run"), 1);
-        TuningRun.prepared(read(kind).spec(), run);
+        TuningRun.prepared(read(kind).training(), run);
         Path export = folder.resolve("export");
         steel("export", run, "--out", export);
 
@@ -98,9 +98,9 @@ class BaseModelTest {
         Files.delete(model.resolve("vocab.json"));
         String named = "model.tokenizer=" + model;
 
-        assertThat(read("sft", named).spec().examples().template()).isEqualTo("qwen");
+        assertThat(read("sft", named).training().examples().template()).isEqualTo("qwen");
         removeChatMl();
-        assertThat(read("sft", named).spec().examples().template()).isEqualTo("plain");
+        assertThat(read("sft", named).training().examples().template()).isEqualTo("plain");
     }
 
     @Test
@@ -123,7 +123,7 @@ class BaseModelTest {
     void shouldEndRolloutsAtListedTokensOnlyInRunsThatRecordedThem() throws IOException {
         Files.writeString(model.resolve("generation_config.json"), "{\"eos_token_id\": [261, 259]}");
         Path run = Files.createDirectory(folder.resolve("run"));
-        RunSpec spec = read("grpo").spec();
+        RunSpec.Training spec = read("grpo").training();
         assertThat(rolloutEnds(TuningRun.prepared(spec, run))).containsExactlyInAnyOrder(259, 261);
 
         Path rows = run.resolve("examples/rows.json");
@@ -143,7 +143,7 @@ class BaseModelTest {
         Recipe lora = read("sft", "lora.rank=2");
         Path run = Files.createDirectory(folder.resolve("run"));
 
-        assertThat(List.of(warnings(lora), TuningRun.examples(TuningRun.prepared(lora.spec(), run), run)))
+        assertThat(List.of(warnings(lora), TuningRun.examples(TuningRun.prepared(lora.training(), run), run)))
                 .allSatisfy(said ->
                         assertThat(said).contains("warning: ", "end token <|im_end|>", "data.template to plain"));
         assertThat(warnings(read("sft"))).isEmpty();
@@ -202,7 +202,7 @@ class BaseModelTest {
         return said.toString();
     }
 
-    private static Set<Integer> rolloutEnds(RunSpec run) {
+    private static Set<Integer> rolloutEnds(RunSpec.Training run) {
         try (AnswerJudge judge = AnswerJudge.of(new RunSetup(
                 null, run.model().spec(), run.train(), 1, run.model().init(), "", 1, 0, run.objective()))) {
             return judge.ends();

@@ -63,7 +63,8 @@ class CudaReferenceSystemTest {
         assertThat(run.resolve("reference.pass")).doesNotExist();
         assertThat(folder.resolve("nodes/worker/reference-copies")).isEmptyDirectory();
 
-        RunSpec spec = RunRecipes.reader().read(recipe, Overrides.none()).spec();
+        RunSpec.Training spec =
+                RunRecipes.reader().read(recipe, Overrides.none()).training();
         Path alone = Files.createDirectory(folder.resolve("alone"));
         try (ReferenceScorer scorer = new ReferenceScorer(ReferenceScorer.Settings.of(spec), folder.resolve("other"))) {
             ExampleRows.write(TuningExamples.request(spec), spec.data().order(), alone, scorer, RowsProgress.NONE);

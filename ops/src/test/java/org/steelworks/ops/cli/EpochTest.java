@@ -55,7 +55,8 @@ class EpochTest {
                 "grpo | order: permuted | 51"
             })
     void shouldHaveEachRowOnceInEachEpoch(String kind, String keys, long rows) throws IOException {
-        RunSpec spec = TuningRun.prepared(recipe(kind, FILES + ", " + keys).spec(), run);
+        RunSpec.Training spec =
+                TuningRun.prepared(recipe(kind, FILES + ", " + keys).training(), run);
 
         assertThat(spec.train().steps()).isEqualTo(rows);
         assertEpochs(spec);
@@ -63,8 +64,8 @@ class EpochTest {
 
     @Test
     void shouldWeightHeldOutRowsByTheirNumberToo() throws IOException {
-        RunSpec spec = TuningRun.prepared(
-                recipe("sft", FILES + ", validation: {share: 0.3}").spec(), run);
+        RunSpec.Training spec = TuningRun.prepared(
+                recipe("sft", FILES + ", validation: {share: 0.3}").training(), run);
 
         assertEpochs(spec);
         assertThat(spec.data().validation().stream()
@@ -76,8 +77,8 @@ class EpochTest {
 
     @Test
     void shouldReadOneFileAfterTheOtherInSequentialOrder() throws IOException {
-        RunSpec spec =
-                TuningRun.prepared(recipe("sft", FILES + ", order: sequential").spec(), run);
+        RunSpec.Training spec =
+                TuningRun.prepared(recipe("sft", FILES + ", order: sequential").training(), run);
 
         assertThat(blocks(spec, 0)).isEqualTo(LongStream.range(0, 51).boxed().toList());
     }
@@ -85,7 +86,7 @@ class EpochTest {
     @Test
     void shouldKeepExplicitWeightsAndWarnInTrainPlanAndSubmit() throws IOException {
         Recipe recipe = recipe("sft", EQUAL + ", sequence_length: 96");
-        RunSpec spec = TuningRun.prepared(recipe.spec(), run);
+        RunSpec.Training spec = TuningRun.prepared(recipe.training(), run);
         CliRun plan = CliRun.of("plan", folder.resolve("recipe.yaml"), "--workers", 1);
 
         assertThat(blocks(spec, 0)).filteredOn(block -> block >= 36).hasSize(20);
@@ -103,7 +104,7 @@ class EpochTest {
 
     @Test
     void shouldGiveThePassesOfPretraining() throws IOException {
-        TuningRun.prepared(recipe("sft", EQUAL + ", sequence_length: 96").spec(), run);
+        TuningRun.prepared(recipe("sft", EQUAL + ", sequence_length: 96").training(), run);
         Path file = Files.writeString(
                 folder.resolve("pretrain.yaml"),
                 """
@@ -122,8 +123,8 @@ class EpochTest {
         Recipe recipe = recipe("sft", FILES);
         Path recorded = Files.writeString(run.resolve("recipe.resolved.yaml"), recipe.resolvedYaml());
 
-        assertThat(OnePromptTest.read(recorded, List.of()).spec().examples())
-                .isEqualTo(recipe.spec().examples());
+        assertThat(OnePromptTest.read(recorded, List.of()).training().examples())
+                .isEqualTo(recipe.training().examples());
         assertThat(RecipeOptions.resuming(recipe, run).resolvedYaml()).isEqualTo(recipe.resolvedYaml());
     }
 
@@ -138,7 +139,7 @@ class EpochTest {
         // lost rows come back where they are the same
         TuningRun.prepared(
                 OnePromptTest.read(run.resolve("recipe.resolved.yaml"), List.of())
-                        .spec(),
+                        .training(),
                 run);
         succeed("fork", run, "--at", 4, "--dir", fork, "--workers", 1, "--set", "train.optimizer.lr=1e-5");
 
@@ -152,7 +153,7 @@ class EpochTest {
         }
         try (RecordedRun parent = RecordedRun.open(run)) {
             ForkRequest weighted = new ForkRequest(4, List.of("data.train.1.weight=2"), List.of(), 0);
-            assertThat(weighted.recipe(parent).spec().fork().weights()).containsExactly(1.0, 2.0, 1.0);
+            assertThat(weighted.recipe(parent).training().fork().weights()).containsExactly(1.0, 2.0, 1.0);
         }
     }
 
@@ -162,7 +163,7 @@ class EpochTest {
         return done.out();
     }
 
-    private void assertEpochs(RunSpec spec) throws IOException {
+    private void assertEpochs(RunSpec.Training spec) throws IOException {
         for (int epoch = 0; epoch < 3; epoch++) {
             assertThat(blocks(spec, epoch))
                     .containsExactlyInAnyOrderElementsOf(
@@ -174,7 +175,7 @@ class EpochTest {
     }
 
     /** A step has one sample. */
-    private List<Long> blocks(RunSpec spec, int epoch) throws IOException {
+    private List<Long> blocks(RunSpec.Training spec, int epoch) throws IOException {
         try (RunData data = RunData.open(spec, run)) {
             long rows = spec.train().steps();
             assertThat(data.ledger().blocks()).isEqualTo(rows);

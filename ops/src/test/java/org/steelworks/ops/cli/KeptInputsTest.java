@@ -53,7 +53,7 @@ class KeptInputsTest {
     private Path begin(Path init, String name) throws IOException {
         Path run = Files.createDirectories(folder.resolve(name));
         Recipe recipe = read(init, run);
-        RunSpec prepared = TuningRun.prepared(recipe.spec(), run);
+        RunSpec.Training prepared = TuningRun.prepared(recipe.training(), run);
         Disk.delete(run.resolve(RunTokenizer.FOLDER));
         TinyLora.writeRun(run, Path.of(prepared.model().init()), 1);
         Files.writeString(
@@ -122,19 +122,20 @@ class KeptInputsTest {
 
         Recipe recipe = read("models/base", run);
 
-        assertThat(recipe.spec().model().init()).isEqualTo(run.resolve("start").toString());
+        assertThat(recipe.training().model().init())
+                .isEqualTo(run.resolve("start").toString());
         assertThat(recipe.resolvedYaml()).contains(base.toString()).doesNotContain(run.toString());
     }
 
     @Test
     void anAttemptWithoutAStepDoesNotFixTheInputs() throws IOException {
         Path run = Files.createDirectories(folder.resolve("run"));
-        TuningRun.prepared(read(base, run).spec(), run);
+        TuningRun.prepared(read(base, run).training(), run);
         Disk.delete(run.resolve(TuningRun.FOLDER));
         changeInPlace(base);
         Files.writeString(base.resolve("vocab.json"), "\n", StandardOpenOption.APPEND);
 
-        TuningRun.prepared(read(base, run).spec(), run);
+        TuningRun.prepared(read(base, run).training(), run);
 
         assertThat(start(run)).hasSameBinaryContentAs(base.resolve(WEIGHTS));
         assertThat(run.resolve("tokenizer/vocab.json")).hasSameBinaryContentAs(base.resolve("vocab.json"));
@@ -149,11 +150,11 @@ class KeptInputsTest {
         Files.delete(run.resolve(StartOrigin.FILE));
 
         changeInPlace(base);
-        TuningRun.prepared(read(base, run).spec(), run);
+        TuningRun.prepared(read(base, run).training(), run);
         assertThat(start(run)).doesNotExist();
 
         changeInPlace(base);
-        TuningRun.prepared(read(base, run).spec(), run);
+        TuningRun.prepared(read(base, run).training(), run);
         assertThat(start(run)).hasSameBinaryContentAs(ORIGINAL);
     }
 }

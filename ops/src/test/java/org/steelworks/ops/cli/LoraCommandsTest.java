@@ -166,13 +166,14 @@ class LoraCommandsTest {
                 List.of(read("{rank: 2}", "first"), RunRecipes.reader().read(pretraining, Overrides.none()))) {
             Path dir =
                     Files.createDirectories(folder.resolve(recipe.spec().kind().key()));
-            ModelSource start = TuningRun.prepared(recipe.spec(), dir).model();
+            ModelSource start = TuningRun.prepared(recipe.training(), dir).model();
 
             assertThat(start.spec().lora().rank()).isEqualTo(2);
             assertThat(Path.of(start.init())).isEqualTo(dir.resolve("start"));
             assertThat(logits(dir.resolve("start"))).containsExactly(logits(first), within(1e-4f));
         }
-        assertThat(read("{rank: 0}", "first").spec().model().spec().hasLora()).isFalse();
+        assertThat(read("{rank: 0}", "first").training().model().spec().hasLora())
+                .isFalse();
     }
 
     @ParameterizedTest
@@ -204,7 +205,7 @@ class LoraCommandsTest {
                 RunRecipes.reader().read(recipe.formatted(init, lora), "recipe", folder, Overrides.none());
 
         assertThat(read.apply(", init: m", "{rank: 2}")
-                        .spec()
+                        .training()
                         .model()
                         .spec()
                         .lora()
@@ -225,18 +226,18 @@ class LoraCommandsTest {
         Recipe pipeline = RunRecipes.reader().read(text, "pipeline", folder, Overrides.none());
 
         assertThat(pipeline.stages())
-                .extracting(
-                        stage -> Optional.ofNullable(stage.spec().model().spec().lora())
-                                .map(LoraSpec::rank)
-                                .orElse(0))
+                .extracting(stage -> Optional.ofNullable(
+                                stage.training().model().spec().lora())
+                        .map(LoraSpec::rank)
+                        .orElse(0))
                 .containsExactly(2, 3, 0);
         assertThat(pipeline.stages().get(2).resolvedYaml()).doesNotContain("lora:");
         assertThat(RunRecipes.reader()
                         .read(pipeline.resolvedYaml(), "again", folder, Overrides.none())
                         .stages()
                         .get(1)
-                        .spec())
-                .isEqualTo(pipeline.stages().get(1).spec());
+                        .training())
+                .isEqualTo(pipeline.stages().get(1).training());
     }
 
     private Recipe read(String lora, String init) {

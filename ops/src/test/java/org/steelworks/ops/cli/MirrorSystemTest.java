@@ -52,7 +52,7 @@ class MirrorSystemTest {
         try (RecordedRun run = RecordedRun.open(parent)) {
             assertThat(new ForkRequest(2, List.of(), List.of(), 0)
                             .recipe(run)
-                            .spec()
+                            .training()
                             .checkpoint()
                             .mirror())
                     .isNull();

@@ -158,7 +158,7 @@ class ObjectStorageSystemTest {
         }
         assertThat(FolderRecipe.digest(run))
                 .isEqualTo(RunData.recipeDigestOf(
-                        RunRecipes.reader().read(local, Overrides.none()).spec(), dir.resolve("none")));
+                        RunRecipes.reader().read(local, Overrides.none()).training(), dir.resolve("none")));
 
         assertThat(steel.ok("data", "show", run, "--step", 1)).contains("0 11 22 33");
         steel.ok("fork", run, "--at", 2, "--dir", dir.resolve("fork"), "--port", 0);

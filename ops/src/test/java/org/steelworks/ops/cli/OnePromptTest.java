@@ -180,7 +180,7 @@ public class OnePromptTest {
         Recipe given = RecipeOptions.resuming(read(recipe("sft", "model", "template: model"), List.of()), run);
 
         assertThat(run.resolve("recipe.resolved.yaml")).hasContent(absent.resolvedYaml());
-        assertThat(given.spec().examples().template()).isEqualTo("model");
+        assertThat(given.training().examples().template()).isEqualTo("model");
     }
 
     @Test
@@ -199,9 +199,9 @@ public class OnePromptTest {
     @Test
     void shouldGiveWorkersTheEndTokenOfTheTemplate() throws IOException {
         Files.writeString(model.resolve("chat_template.jinja"), COLONS);
-        RunSpec spec = read(recipe("grpo", "model", ""), List.of()).spec();
+        RunSpec.Training spec = read(recipe("grpo", "model", ""), List.of()).training();
 
-        RunSpec prepared = TuningRun.prepared(spec, Files.createDirectories(folder.resolve("run")));
+        RunSpec.Training prepared = TuningRun.prepared(spec, Files.createDirectories(folder.resolve("run")));
 
         assertThat(AnswerJudge.ends(Path.of(prepared.model().init()))).containsExactlyInAnyOrder(259, 261);
     }
@@ -212,7 +212,7 @@ public class OnePromptTest {
 
     private static List<String> templates(Path pipeline, String... sets) {
         return read(pipeline, List.of(sets)).stages().stream()
-                .map(stage -> stage.spec().examples().template())
+                .map(stage -> stage.training().examples().template())
                 .toList();
     }
 
@@ -243,7 +243,7 @@ public class OnePromptTest {
     private Path run(Path recipe, String name) throws IOException {
         Path run = TinyModel.writeRun(folder.resolve(name), 1);
         Recipe read = read(recipe, List.of());
-        TuningRun.prepared(read.spec(), run);
+        TuningRun.prepared(read.training(), run);
         Files.writeString(run.resolve("recipe.resolved.yaml"), read.resolvedYaml());
         return run;
     }

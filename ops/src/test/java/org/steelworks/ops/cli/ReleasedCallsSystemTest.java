@@ -80,7 +80,7 @@ class ReleasedCallsSystemTest {
         try (RecordedRun parent = RecordedRun.open(RUN)) {
             assertThat(new ForkRequest(5, List.of(files), List.of(), 0)
                             .recipe(parent)
-                            .spec()
+                            .training()
                             .fork()
                             .weights())
                     .containsExactly(9.0, 2.0);
@@ -91,8 +91,8 @@ class ReleasedCallsSystemTest {
     void shouldNotReplaceLostRowsByOthers() throws IOException {
         Files.delete(RUN.resolve("examples/rows.json"));
         Files.writeString(ROOT.resolve("work/few.jsonl"), "{\"question\": \"a\", \"answer\": \"b\"}");
-        RunSpec spec = RecipeOptions.resuming(OnePromptTest.read(RECIPE, List.of()), RUN)
-                .spec();
+        RunSpec.Training spec = RecipeOptions.resuming(OnePromptTest.read(RECIPE, List.of()), RUN)
+                .training();
 
         assertThatThrownBy(() -> TuningRun.prepared(spec, RUN)).hasMessageContaining("gives other rows");
         assertThat(ROWS).hasBinaryContent(rows);

@@ -31,7 +31,7 @@ class TrainingRulesTest {
                                         "train.schedule.min_lr=0",
                                         "train.schedule.decay_steps=300"),
                                 java.util.Map.of()))
-                .spec()
+                .training()
                 .train();
     }
 

@@ -25,7 +25,7 @@ final class JobSpecs {
                 (boolean) values.get("prepare.trace"),
                 ((Long) values.get("prepare.trace_sample")).intValue());
         values.refuseIfWrong();
-        return new RunSpec(prepare, cluster);
+        return new RunSpec.Prepare(prepare, cluster);
     }
 
     static RunSpec verifying(RecipeValues values) {
@@ -38,7 +38,7 @@ final class JobSpecs {
                     "Set verify.to to the last step, or to 0 for the newest step in the ledger");
         }
         values.refuseIfWrong();
-        return new RunSpec(
+        return new RunSpec.Verification(
                 new VerificationSpec(values.text("verify.run"), values.text("verify.checkpoints"), from, to),
                 new ClusterSpec(1, values.count("cluster.workers.max"), 1, 1, ClusterSpec.OtherMachines.WAIT));
     }
@@ -70,7 +70,7 @@ final class JobSpecs {
                     "Leave out eval.chat and eval.reasoned, or eval.letters and the style lm-eval");
         }
         values.refuseIfWrong();
-        return new RunSpec(
+        return new RunSpec.Evaluation(
                 new EvaluationSpec(
                         values.text("eval.model"),
                         values.text("eval.tokenizer"),

@@ -5,7 +5,10 @@ import java.util.Objects;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.steelworks.core.hub.HubUse;
+import org.steelworks.core.spec.EvaluationSpec;
+import org.steelworks.core.spec.PrepareSpec;
 import org.steelworks.core.spec.RunSpec;
+import org.steelworks.core.spec.VerificationSpec;
 
 /**
  * A recipe as read: the run it asks for, and every setting with its origin.
@@ -21,6 +24,31 @@ public record Recipe(RunSpec spec, List<Setting> settings, List<Recipe> stages) 
     public Recipe {
         settings = List.copyOf(settings);
         stages = List.copyOf(stages);
+    }
+
+    /** Returns the spec of a training recipe. This and the next three accessors refuse a recipe of another kind. */
+    public RunSpec.Training training() {
+        return specAs(RunSpec.Training.class, "pretrain, sft, dpo or grpo");
+    }
+
+    public PrepareSpec prepare() {
+        return specAs(RunSpec.Prepare.class, "prepare").settings();
+    }
+
+    public EvaluationSpec evaluation() {
+        return specAs(RunSpec.Evaluation.class, "eval").settings();
+    }
+
+    public VerificationSpec verification() {
+        return specAs(RunSpec.Verification.class, "verify").settings();
+    }
+
+    private <T extends RunSpec> T specAs(Class<T> type, String kinds) {
+        if (!type.isInstance(spec)) {
+            throw new IllegalArgumentException(
+                    place("kind") + ": the recipe is of kind " + spec.kind().key() + "; give one of kind " + kinds);
+        }
+        return type.cast(spec);
     }
 
     /** The hub models that it and its stages name, pinned. Its {@link #spec} has their folders in the cache. */

@@ -136,7 +136,7 @@ public final class RecipeReader {
                     case PRETRAIN, SFT, DPO, GRPO -> new TrainingSpecs(modelConfigs).build(kind, values, before);
                     case EVAL -> JobSpecs.scoring(values);
                     case VERIFY -> JobSpecs.verifying(values);
-                    case PIPELINE -> new RunSpec(kind, null, null, null, null, UNUSED);
+                    case PIPELINE -> new RunSpec.Pipeline(UNUSED);
                 };
         return new Recipe(spec, values.settings(kind), stages);
     }
@@ -152,7 +152,7 @@ public final class RecipeReader {
                 Recipe read = stage(source(stage, name, folder), number, folder, overrides.ofStage(number), before);
                 requireOwnMirror(read, stages);
                 stages.add(read);
-                before = read.spec().kind().trains() ? read.spec().model().spec() : before;
+                before = read.spec().kind().trains() ? read.training().model().spec() : before;
             } catch (RecipeException e) {
                 // what later stages begin with depends on this one: they are not looked at
                 throw ofStage(number, e);

@@ -55,21 +55,21 @@ public final class TemplateDefault {
      */
     static Recipe ofModel(Recipe recipe, Function<ModelSource, String> templates) {
         List<Recipe> stages = new ArrayList<>();
-        RunSpec before = null;
+        RunSpec.Training before = null;
         for (Recipe stage : recipe.stages()) {
             Recipe resolved = ofModel(stage, before, templates);
             stages.add(resolved);
-            before = resolved.spec().kind().trains() ? resolved.spec() : before;
+            before = resolved.spec().kind().trains() ? resolved.training() : before;
         }
         return ofModel(new Recipe(recipe.spec(), recipe.settings(), stages), null, templates);
     }
 
     /** @param before the stage that will make the starting model, or null */
-    private static Recipe ofModel(Recipe recipe, RunSpec before, Function<ModelSource, String> templates) {
+    private static Recipe ofModel(Recipe recipe, RunSpec.Training before, Function<ModelSource, String> templates) {
         if (!applies(recipe)) {
             return recipe;
         }
-        ModelSource start = recipe.spec().model();
+        ModelSource start = recipe.training().model();
         String template;
         if (before == null) {
             template = templates.apply(start);
@@ -85,12 +85,12 @@ public final class TemplateDefault {
                     : before.model().tokenizer();
             template = templates.apply(new ModelSource(null, start.spec(), null, tokenizer));
         }
-        return template.equals(recipe.spec().examples().template()) ? recipe : with(recipe, template, OF_MODEL);
+        return template.equals(recipe.training().examples().template()) ? recipe : with(recipe, template, OF_MODEL);
     }
 
     private static Recipe with(Recipe recipe, String template, Origin origin) {
         return new Recipe(
-                recipe.spec().withTemplate(template),
+                recipe.training().withTemplate(template),
                 recipe.settings().stream()
                         .map(setting -> setting.key().equals(KEY) ? new Setting(KEY, template, origin) : setting)
                         .toList(),

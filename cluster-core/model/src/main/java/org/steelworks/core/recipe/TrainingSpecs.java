@@ -32,7 +32,7 @@ final class TrainingSpecs {
         this.modelConfigs = modelConfigs;
     }
 
-    RunSpec build(RunKind kind, RecipeValues values, ModelSpec before) {
+    RunSpec.Training build(RunKind kind, RecipeValues values, ModelSpec before) {
         long leaf = values.whole("train.micro_batch") * values.whole("train.accumulate");
         long batch = values.whole("train.global_batch");
         if (batch % leaf != 0) {
@@ -70,16 +70,12 @@ final class TrainingSpecs {
             TrainingLimits.check(kind, values, start.spec());
             TuningKeys.checkModel(kind, values, start.spec());
             values.refuseIfWrong();
-            return new RunSpec(
-                    kind,
+            return new RunSpec.Training(
                     start,
                     new DataSpec(List.of(), List.of(), TuningKeys.sequenceLength(kind, values), order(values)),
                     train(values),
                     TuningKeys.examples(values),
                     TuningKeys.objective(kind, values),
-                    null,
-                    null,
-                    null,
                     checkpoint(values),
                     cluster,
                     fork(values));
@@ -88,19 +84,8 @@ final class TrainingSpecs {
         checkMixture(values);
         values.refuseIfWrong();
         TrainingLimits.check(kind, values, model.spec());
-        return new RunSpec(
-                kind,
-                model,
-                data(values),
-                train(values),
-                null,
-                null,
-                null,
-                null,
-                null,
-                checkpoint(values),
-                cluster,
-                fork(values));
+        return new RunSpec.Training(
+                model, data(values), train(values), null, null, checkpoint(values), cluster, fork(values));
     }
 
     private static void checkHistory(RecipeValues values) {

@@ -109,7 +109,14 @@ final class TuningKeys {
     /** How long a sample is, is known once the examples are rows. */
     static ObjectiveSpec objective(RunKind kind, RecipeValues values) {
         return new ObjectiveSpec(
-                kind, 0, kind == RunKind.DPO ? dpo(values) : null, kind == RunKind.GRPO ? grpo(values) : null);
+                0,
+                switch (kind) {
+                    case SFT -> new ObjectiveSpec.Sft();
+                    case DPO -> dpo(values);
+                    case GRPO -> grpo(values);
+                    case PRETRAIN, PREPARE, EVAL, VERIFY, PIPELINE ->
+                        throw new IllegalArgumentException("kind " + kind.key() + " has no fine-tuning objective");
+                });
     }
 
     private static ObjectiveSpec.Dpo dpo(RecipeValues values) {

@@ -6,6 +6,7 @@ import java.util.regex.Pattern;
 import org.steelworks.core.s3.S3Cache;
 import org.steelworks.core.spec.ExamplesSpec;
 import org.steelworks.core.spec.ExamplesSpec.Source;
+import org.steelworks.core.spec.RunSpec;
 
 /**
  * Keeps the meaning of a recipe whose fine-tuning files have no weights, for a run that exists. A new run concatenates such files.
@@ -22,7 +23,7 @@ public final class WeightDefault {
 
     /** Whether a recipe has several training or validation files without weights. */
     public static boolean applies(Recipe recipe) {
-        ExamplesSpec examples = recipe.spec().examples();
+        ExamplesSpec examples = recipe.spec() instanceof RunSpec.Training run ? run.examples() : null;
         return examples != null
                 && (Source.concatenated(examples.train()) || Source.concatenated(examples.validation()));
     }
@@ -46,12 +47,12 @@ public final class WeightDefault {
         if (!applies(recipe)) {
             return recipe;
         }
-        ExamplesSpec examples = recipe.spec().examples();
+        ExamplesSpec examples = recipe.training().examples();
         List<Source> train = keys.test(TRAIN) ? Source.weighted(examples.train()) : examples.train();
         List<Source> validation =
                 keys.test(VALIDATION) ? Source.weighted(examples.validation()) : examples.validation();
         return new Recipe(
-                recipe.spec().withExamples(examples.withSources(train, validation)),
+                recipe.training().withExamples(examples.withSources(train, validation)),
                 recipe.settings().stream()
                         .map(setting -> listing(setting, TRAIN, train))
                         .map(setting -> listing(setting, VALIDATION, validation))

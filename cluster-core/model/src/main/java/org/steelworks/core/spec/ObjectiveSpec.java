@@ -1,16 +1,29 @@
 package org.steelworks.core.spec;
 
 import java.util.List;
+import java.util.function.Function;
 
 /**
- * What a fine-tuning run makes of its samples.
+ * The objective of a fine-tuning run.
  *
- * @param kind SFT, DPO or GRPO
- * @param sampleLength numbers of one sample: a row of marked tokens, two of them for a pair, a prompt with what its reward needs
- * @param dpo null for other kinds
- * @param grpo null for other kinds
+ * @param sampleLength the number of integers in one encoded sample: a row of marked tokens, two rows for a pair, or a
+ *     prompt with the inputs of its reward
  */
-public record ObjectiveSpec(RunKind kind, int sampleLength, Dpo dpo, Grpo grpo) {
+public record ObjectiveSpec(int sampleLength, Method method) {
+    /** A training method and its hyperparameters. */
+    public sealed interface Method {
+        /** An exhaustive switch. A new method adds a parameter, so the compiler finds every caller. */
+        <T> T match(Function<Sft, T> sft, Function<Dpo, T> dpo, Function<Grpo, T> grpo);
+    }
+
+    /** Supervised fine-tuning, which has no hyperparameters of its own. */
+    public record Sft() implements Method {
+        @Override
+        public <T> T match(Function<Sft, T> sft, Function<Dpo, T> dpo, Function<Grpo, T> grpo) {
+            return sft.apply(this);
+        }
+    }
+
     /**
      * Learning from pairs.
      *
@@ -27,7 +40,13 @@ public record ObjectiveSpec(RunKind kind, int sampleLength, Dpo dpo, Grpo grpo) 
             boolean lengthNormalized,
             double sftWeight,
             String reference,
-            boolean keepReference) {}
+            boolean keepReference)
+            implements Method {
+        @Override
+        public <T> T match(Function<Sft, T> sft, Function<Dpo, T> dpo, Function<Grpo, T> grpo) {
+            return dpo.apply(this);
+        }
+    }
 
     /** Over what the objective of answers is a mean. */
     public enum Mean implements Keyed {
@@ -68,7 +87,8 @@ public record ObjectiveSpec(RunKind kind, int sampleLength, Dpo dpo, Grpo grpo) 
             List<String> command,
             boolean seesAll,
             boolean confined,
-            List<Integer> listedEnds) {
+            List<Integer> listedEnds)
+            implements Method {
         /** Built-in rewards. */
         public static final List<String> REWARDS = List.of("gsm8k", "choice_zh", "choice_en");
 
@@ -111,6 +131,11 @@ public record ObjectiveSpec(RunKind kind, int sampleLength, Dpo dpo, Grpo grpo) 
                     List.of());
         }
 
+        @Override
+        public <T> T match(Function<Sft, T> sft, Function<Dpo, T> dpo, Function<Grpo, T> grpo) {
+            return grpo.apply(this);
+        }
+
         private Grpo with(boolean isConfined, List<Integer> ends) {
             return new Grpo(
                     completions,
@@ -131,27 +156,41 @@ public record ObjectiveSpec(RunKind kind, int sampleLength, Dpo dpo, Grpo grpo) 
         }
     }
 
+    public RunKind kind() {
+        return method.match(sft -> RunKind.SFT, dpo -> RunKind.DPO, grpo -> RunKind.GRPO);
+    }
+
+    /** Returns the hyperparameters of an objective that the caller knows to be DPO. */
+    public Dpo dpo() {
+        return (Dpo) method;
+    }
+
+    /** Returns the hyperparameters of an objective that the caller knows to be GRPO. */
+    public Grpo grpo() {
+        return (Grpo) method;
+    }
+
     /** Rows that the model reads for each sample: a pair has two, a prompt as many as answers. */
     public int rows() {
-        return grpo != null ? grpo.completions : dpo != null ? 2 : 1;
+        return method.match(sft -> 1, dpo -> 2, Grpo::completions);
     }
 
     /** Whether every worker needs the weights that the run began with, at each step. */
     public boolean needsStart() {
-        return (grpo != null && grpo.kl != 0) || (dpo != null && !dpo.keepReference);
+        return method.match(sft -> false, dpo -> !dpo.keepReference, grpo -> grpo.kl != 0);
     }
 
     /** The same for a job of a token below the role admin. */
     ObjectiveSpec asConfined() {
-        return new ObjectiveSpec(kind, sampleLength, dpo, grpo == null ? null : grpo.with(true, grpo.listedEnds));
+        return method instanceof Grpo grpo ? new ObjectiveSpec(sampleLength, grpo.with(true, grpo.listedEnds)) : this;
     }
 
     ObjectiveSpec withListedEnds(List<Integer> ends) {
-        return new ObjectiveSpec(kind, sampleLength, dpo, grpo == null ? null : grpo.with(grpo.confined, ends));
+        return method instanceof Grpo grpo ? new ObjectiveSpec(sampleLength, grpo.with(grpo.confined, ends)) : this;
     }
 
     /** The same for samples of another length. */
     public ObjectiveSpec withSampleLength(int numbers) {
-        return new ObjectiveSpec(kind, numbers, dpo, grpo);
+        return new ObjectiveSpec(numbers, method);
     }
 }

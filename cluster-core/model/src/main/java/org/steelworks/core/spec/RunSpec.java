@@ -2,114 +2,126 @@ package org.steelworks.core.spec;
 
 import java.util.List;
 
-/**
- * A recipe, parsed and checked: the hyperparameters of a run. Whatever is in {@link #cluster()}, {@link #checkpoint()} or a
- * folder's name changes where and how fast it runs, never a bit of what it computes.
- *
- * @param kind what the run does
- * @param model architecture and start; null for kinds that train nothing
- * @param data what it trains on; null for kinds that train nothing
- * @param train how it trains; null for kinds that train nothing
- * @param examples what a fine-tuning run learns from, before it lies in {@code data} as rows; null for other kinds
- * @param objective what a fine-tuning run makes of its samples; null for other kinds
- * @param prepare what it cleans; null for kinds that clean nothing
- * @param evaluation what it scores; null for kinds that score nothing
- * @param verification which steps it computes again; null for other kinds
- * @param checkpoint when and where it saves; null for kinds that train nothing
- * @param cluster how many workers it wants
- * @param fork the run and step that it continues; null unless it is a fork
- */
-public record RunSpec(
-        RunKind kind,
-        ModelSource model,
-        DataSpec data,
-        TrainSpec train,
-        ExamplesSpec examples,
-        ObjectiveSpec objective,
-        PrepareSpec prepare,
-        EvaluationSpec evaluation,
-        VerificationSpec verification,
-        CheckpointSpec checkpoint,
-        ClusterSpec cluster,
-        ForkSpec fork) {
+/** A parsed and validated recipe. Each kind of job has its own record. */
+public sealed interface RunSpec {
+    RunKind kind();
 
-    /** A run that trains. */
-    public RunSpec(
-            RunKind kind,
-            ModelSource model,
-            DataSpec data,
-            TrainSpec train,
-            CheckpointSpec checkpoint,
-            ClusterSpec cluster) {
-        this(kind, model, data, train, null, null, null, null, null, checkpoint, cluster, null);
+    /** Returns the number and size of the workers. */
+    ClusterSpec cluster();
+
+    /** A job that preprocesses raw text. */
+    record Prepare(PrepareSpec settings, ClusterSpec cluster) implements RunSpec {
+        @Override
+        public RunKind kind() {
+            return RunKind.PREPARE;
+        }
     }
 
-    /** A run that cleans. */
-    public RunSpec(PrepareSpec prepare, ClusterSpec cluster) {
-        this(RunKind.PREPARE, null, null, null, null, null, prepare, null, null, null, cluster, null);
+    /** A job that scores a model. */
+    record Evaluation(EvaluationSpec settings, ClusterSpec cluster) implements RunSpec {
+        @Override
+        public RunKind kind() {
+            return RunKind.EVAL;
+        }
     }
 
-    /** A run that scores a model. */
-    public RunSpec(EvaluationSpec evaluation, ClusterSpec cluster) {
-        this(RunKind.EVAL, null, null, null, null, null, null, evaluation, null, null, cluster, null);
+    /** A job that recomputes a run's steps and compares them with its ledger. */
+    record Verification(VerificationSpec settings, ClusterSpec cluster) implements RunSpec {
+        @Override
+        public RunKind kind() {
+            return RunKind.VERIFY;
+        }
     }
 
-    /** A run that computes steps of another one again. */
-    public RunSpec(VerificationSpec verification, ClusterSpec cluster) {
-        this(RunKind.VERIFY, null, null, null, null, null, null, null, verification, null, cluster, null);
-    }
-
-    /** A fine-tuning run of so many steps. */
-    public RunSpec withSteps(long steps) {
-        return with(model, data, train.withSteps(steps), examples, objective);
+    /** A job that runs its recipe's stages in order. */
+    record Pipeline(ClusterSpec cluster) implements RunSpec {
+        @Override
+        public RunKind kind() {
+            return RunKind.PIPELINE;
+        }
     }
 
     /**
-     * A fine-tuning run whose examples are rows now.
+     * A pretraining or fine-tuning run. Its checkpoint settings, worker count and paths never change its results.
      *
-     * @param start folder of the weights that it begins with
-     * @param tokenizer folder of the tokenizer that made the rows
-     * @param rows where they lie
-     * @param steps that follow from their number, where the recipe gives epochs
+     * @param examples the example files, which are later encoded into {@code data}; null for pretraining
+     * @param objective the fine-tuning objective; null for pretraining
+     * @param fork the run and step that this run continues; null unless it is a fork
      */
-    public RunSpec withRows(String start, String tokenizer, DataSpec rows, int sampleLength, long steps) {
-        ModelSource begun = new ModelSource(model.config(), model.spec(), start, tokenizer);
-        return with(begun, rows, train.withSteps(steps), examples, objective.withSampleLength(sampleLength));
-    }
+    record Training(
+            ModelSource model,
+            DataSpec data,
+            TrainSpec train,
+            ExamplesSpec examples,
+            ObjectiveSpec objective,
+            CheckpointSpec checkpoint,
+            ClusterSpec cluster,
+            ForkSpec fork)
+            implements RunSpec {
+        /** Creates a pretraining run that is not a fork. */
+        public Training(
+                ModelSource model, DataSpec data, TrainSpec train, CheckpointSpec checkpoint, ClusterSpec cluster) {
+            this(model, data, train, null, null, checkpoint, cluster, null);
+        }
 
-    /** The same run with its initial weights in another folder. */
-    public RunSpec withInit(String start) {
-        return with(
-                new ModelSource(model.config(), model.spec(), start, model.tokenizer()),
-                data,
-                train,
-                examples,
-                objective);
-    }
+        @Override
+        public RunKind kind() {
+            return objective == null ? RunKind.PRETRAIN : objective.kind();
+        }
 
-    /** The same run as a job of a token below the role admin. */
-    public RunSpec asConfined() {
-        return objective == null ? this : with(model, data, train, examples, objective.asConfined());
-    }
+        /** Returns a copy with this number of steps. */
+        public Training withSteps(long steps) {
+            return with(model, data, train.withSteps(steps), examples, objective);
+        }
 
-    /** The same fine-tuning run with {@link ObjectiveSpec.Grpo#listedEnds}. */
-    public RunSpec withListedEnds(List<Integer> ends) {
-        return with(model, data, train, examples, objective.withListedEnds(ends));
-    }
+        /**
+         * Returns a copy of a fine-tuning run that reads its encoded examples.
+         *
+         * @param start the folder of the initial weights
+         * @param tokenizer folder of the tokenizer that made the rows
+         * @param rows the location of the encoded rows
+         * @param steps the number of steps, which is derived from the rows if the recipe gives epochs
+         */
+        public Training withRows(String start, String tokenizer, DataSpec rows, int sampleLength, long steps) {
+            ModelSource begun = new ModelSource(model.config(), model.spec(), start, tokenizer);
+            return with(begun, rows, train.withSteps(steps), examples, objective.withSampleLength(sampleLength));
+        }
 
-    public RunSpec withTraining(TrainSpec training, ObjectiveSpec goal) {
-        return with(model, data, training, examples, goal);
-    }
+        /** Returns a copy with its initial weights in another folder. */
+        public Training withInit(String start) {
+            return with(
+                    new ModelSource(model.config(), model.spec(), start, model.tokenizer()),
+                    data,
+                    train,
+                    examples,
+                    objective);
+        }
 
-    public RunSpec withTemplate(String template) {
-        return with(model, data, train, examples.withTemplate(template), objective);
-    }
+        /** Returns a copy for a job whose token is below the admin role. */
+        public Training asConfined() {
+            return objective == null ? this : with(model, data, train, examples, objective.asConfined());
+        }
 
-    public RunSpec withExamples(ExamplesSpec other) {
-        return with(model, data, train, other, objective);
-    }
+        /** Returns a copy with {@link ObjectiveSpec.Grpo#listedEnds}. */
+        public Training withListedEnds(List<Integer> ends) {
+            return with(model, data, train, examples, objective.withListedEnds(ends));
+        }
 
-    private RunSpec with(ModelSource start, DataSpec rows, TrainSpec training, ExamplesSpec read, ObjectiveSpec goal) {
-        return new RunSpec(kind, start, rows, training, read, goal, null, null, null, checkpoint, cluster, fork);
+        public Training withTraining(TrainSpec training, ObjectiveSpec goal) {
+            return with(model, data, training, examples, goal);
+        }
+
+        public Training withTemplate(String template) {
+            return with(model, data, train, examples.withTemplate(template), objective);
+        }
+
+        public Training withExamples(ExamplesSpec other) {
+            return with(model, data, train, other, objective);
+        }
+
+        private Training with(
+                ModelSource start, DataSpec rows, TrainSpec training, ExamplesSpec read, ObjectiveSpec goal) {
+            return new Training(start, rows, training, read, goal, checkpoint, cluster, fork);
+        }
     }
 }

@@ -39,20 +39,15 @@ public final class SpecDigest {
     public static String canonicalJson(RunSpec spec, Map<String, String> contents) {
         ObjectNode root = JSON.objectNode();
         root.put("kind", spec.kind().key());
-        if (spec.model() != null) {
-            root.set("model", model(spec.model(), contents));
-        }
-        if (spec.data() != null) {
-            root.set("data", data(spec.data(), contents));
-        }
-        if (spec.train() != null) {
-            root.set("train", train(spec.train()));
-        }
-        if (spec.objective() != null) {
-            root.set("objective", objective(spec.objective()));
-        }
-        if (spec.prepare() != null) {
-            root.set("prepare", prepare(spec.prepare(), contents));
+        if (spec instanceof RunSpec.Training run) {
+            root.set("model", model(run.model(), contents));
+            root.set("data", data(run.data(), contents));
+            root.set("train", train(run.train()));
+            if (run.objective() != null) {
+                root.set("objective", objective(run.objective()));
+            }
+        } else if (spec instanceof RunSpec.Prepare job) {
+            root.set("prepare", prepare(job.settings(), contents));
         }
         return CanonicalJson.write(root);
     }
@@ -202,7 +197,7 @@ public final class SpecDigest {
     private static ObjectNode objective(ObjectiveSpec o) {
         ObjectNode out = JSON.objectNode();
         out.put("sample_length", o.sampleLength());
-        if (o.dpo() != null) {
+        if (o.kind() == RunKind.DPO) {
             ObjectNode dpo = out.putObject("dpo");
             dpo.put("beta", exact(o.dpo().beta()));
             dpo.put("label_smoothing", exact(o.dpo().labelSmoothing()));
@@ -210,7 +205,7 @@ public final class SpecDigest {
             dpo.put("sft_weight", exact(o.dpo().sftWeight()));
             dpo.put("keep_reference", o.dpo().keepReference());
         }
-        if (o.grpo() != null) {
+        if (o.kind() == RunKind.GRPO) {
             ObjectNode grpo = out.putObject("grpo");
             grpo.put("completions", o.grpo().completions());
             grpo.put("prompt_tokens", o.grpo().promptTokens());

@@ -14,7 +14,6 @@ import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.recipe.ModelConfigReader;
 import org.steelworks.core.spec.ModelSource;
 import org.steelworks.core.spec.ModelSpec;
-import org.steelworks.core.spec.RunKind;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.core.spec.SpecDigest;
 
@@ -94,13 +93,8 @@ class ModelFamiliesTest {
     void shouldGiveEachModelItsOwnDigest() {
         assertThat(models().stream()
                         .map(keys -> SpecDigest.of(
-                                new RunSpec(
-                                        RunKind.PRETRAIN,
-                                        new ModelSource("config.json", read(keys), null, null),
-                                        null,
-                                        null,
-                                        null,
-                                        null),
+                                new RunSpec.Training(
+                                        new ModelSource("config.json", read(keys), null, null), null, null, null, null),
                                 Map.of())))
                 .doesNotHaveDuplicates();
     }

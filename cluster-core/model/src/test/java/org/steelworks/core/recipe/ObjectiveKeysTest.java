@@ -29,7 +29,7 @@ class ObjectiveKeysTest {
                 "kind: dpo\nmodel: {init: start}\ndata: {train: [{path: pairs.jsonl}]}\ntrain: {global_batch: 8}\n";
         return new RecipeReader(path -> MODEL)
                 .read(text, "recipe.yaml", folder, new Overrides(List.of(options), Map.of()))
-                .spec()
+                .training()
                 .objective();
     }
 

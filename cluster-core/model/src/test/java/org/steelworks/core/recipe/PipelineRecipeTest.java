@@ -72,17 +72,17 @@ class PipelineRecipeTest {
         assertThat(stages)
                 .extracting(stage -> stage.spec().kind())
                 .containsExactly(RunKind.SFT, RunKind.DPO, RunKind.EVAL);
-        assertThat(stages.get(0).spec().model().init())
+        assertThat(stages.get(0).training().model().init())
                 .isEqualTo(folder.resolve("start").toString());
-        assertThat(stages.get(1).spec().model().init()).isNull();
-        assertThat(stages.get(1).spec().model().spec()).isEqualTo(MODEL);
-        assertThat(stages.get(1).spec().data().sequenceLength())
+        assertThat(stages.get(1).training().model().init()).isNull();
+        assertThat(stages.get(1).training().model().spec()).isEqualTo(MODEL);
+        assertThat(stages.get(1).training().data().sequenceLength())
                 .as("as long as the model allows")
                 .isEqualTo(MODEL.maxPositions());
-        assertThat(stages.get(1).spec().examples().train().get(0).path())
+        assertThat(stages.get(1).training().examples().train().get(0).path())
                 .as("counted from the stage's own file")
                 .isEqualTo(folder.resolve("later/pairs.jsonl").toString());
-        assertThat(stages.get(2).spec().evaluation().model()).isNull();
+        assertThat(stages.get(2).evaluation().model()).isNull();
     }
 
     @Test
@@ -96,8 +96,8 @@ class PipelineRecipeTest {
         assertThat(again.stages())
                 .extracting(Recipe::spec)
                 .isEqualTo(recipe.stages().stream().map(Recipe::spec).toList());
-        assertThat(again.stages().get(1).spec().objective().dpo().beta()).isEqualTo(0.5);
-        assertThat(again.stages().get(2).spec().evaluation().limit()).isEqualTo(7);
+        assertThat(again.stages().get(1).training().objective().dpo().beta()).isEqualTo(0.5);
+        assertThat(again.stages().get(2).evaluation().limit()).isEqualTo(7);
     }
 
     @Test

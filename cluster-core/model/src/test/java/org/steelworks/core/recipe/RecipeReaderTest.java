@@ -89,7 +89,7 @@ class RecipeReaderTest {
 
     @Test
     void shouldFillInBuiltInValuesAndResolvePathsAgainstTheRecipesFolder() {
-        RunSpec spec = read(MINIMAL).spec();
+        RunSpec.Training spec = read(MINIMAL).training();
 
         assertThat(spec.kind()).isEqualTo(RunKind.PRETRAIN);
         assertThat(spec.model().config())
@@ -125,7 +125,7 @@ class RecipeReaderTest {
         for (RecipeKey key : RecipeKeys.all()) {
             String set = key.path() + "=";
             try {
-                assertThat(read(MINIMAL, new Overrides(List.of(set), Map.of())).spec())
+                assertThat(read(MINIMAL, new Overrides(List.of(set), Map.of())).training())
                         .isNotNull();
             } catch (RecipeException e) {
                 assertThat(e.problems())
@@ -148,9 +148,9 @@ class RecipeReaderTest {
 
     @Test
     void shouldDeriveMicroStepsFromLeavesAndAccumulateUnlessGiven() {
-        assertThat(read(MINIMAL).spec().train().schedule().microSteps()).isEqualTo(16);
+        assertThat(read(MINIMAL).training().train().schedule().microSteps()).isEqualTo(16);
         assertThat(read(MINIMAL + "  schedule: {micro_steps: 8}\n")
-                        .spec()
+                        .training()
                         .train()
                         .schedule()
                         .microSteps())
@@ -165,9 +165,9 @@ class RecipeReaderTest {
 
         Recipe recipe = read(MINIMAL, overrides);
 
-        assertThat(recipe.spec().train().steps()).isEqualTo(40);
-        assertThat(recipe.spec().train().microBatch()).isEqualTo(8);
-        assertThat(recipe.spec().train().optimizer().beta1()).isEqualTo(0.8);
+        assertThat(recipe.training().train().steps()).isEqualTo(40);
+        assertThat(recipe.training().train().microBatch()).isEqualTo(8);
+        assertThat(recipe.training().train().optimizer().beta1()).isEqualTo(0.8);
         assertThat(origin(recipe, "train.steps")).isEqualTo("--set train.steps=40");
         assertThat(origin(recipe, "train.micro_batch")).isEqualTo("environment STEEL_TRAIN__MICRO_BATCH");
         assertThat(origin(recipe, "train.accumulate")).isEqualTo("file recipe.yaml:11");
@@ -193,16 +193,16 @@ class RecipeReaderTest {
 
         Recipe second = reader.read(first.resolvedYaml(), "resolved", Path.of("/elsewhere"), Overrides.none());
 
-        assertThat(second.spec()).isEqualTo(first.spec());
+        assertThat(second.training()).isEqualTo(first.training());
         assertThat(second.resolvedYaml()).isEqualTo(first.resolvedYaml());
-        assertThat(first.spec().train().optimizer().lr()).isEqualTo(0.001);
-        assertThat(first.spec().checkpoint().everySteps()).isEqualTo(1000);
+        assertThat(first.training().train().optimizer().lr()).isEqualTo(0.001);
+        assertThat(first.training().checkpoint().everySteps()).isEqualTo(1000);
     }
 
     @Test
     void shouldReadAMixtureAndRefuseWhatIsNone() {
         assertThat(read(mixture("{path: a}, {path: b, weight: 2.5}"))
-                        .spec()
+                        .training()
                         .data()
                         .train())
                 .containsExactly(
@@ -275,9 +275,9 @@ class RecipeReaderTest {
                 cluster: {workers: {min: 1, max: 8}, replicas: all, threads_per_worker: 1}
                 """;
 
-        RunSpec spec = new RecipeReader(path -> large)
+        RunSpec.Training spec = new RecipeReader(path -> large)
                 .read(text, "steel.yaml", folder, Overrides.none())
-                .spec();
+                .training();
 
         assertThat(spec.train().leaves()).isEqualTo(8);
         assertThat(spec.train().schedule())
@@ -296,33 +296,29 @@ class RecipeReaderTest {
 
     @Test
     void shouldReadACleaningRecipe() {
-        RunSpec spec = read("kind: prepare\nprepare: {in: [a.jsonl, raw], trace: true}\n")
-                .spec();
+        Recipe recipe = read("kind: prepare\nprepare: {in: [a.jsonl, raw], trace: true}\n");
 
-        assertThat(spec.prepare().inputs())
+        assertThat(recipe.prepare().inputs())
                 .containsExactly(
                         folder.resolve("a.jsonl").toString(),
                         folder.resolve("raw").toString());
-        assertThat(spec.prepare().operators()).isEqualTo("steel-text");
-        assertThat(spec.prepare().trace()).isTrue();
+        assertThat(recipe.prepare().operators()).isEqualTo("steel-text");
+        assertThat(recipe.prepare().trace()).isTrue();
         assertThat(read("kind: prepare\nprepare: {in: [a.jsonl], trace: TRUE}\n")
-                        .spec()
                         .prepare()
                         .trace())
                 .isTrue();
-        assertThat(spec.prepare().traceSample()).isZero();
+        assertThat(recipe.prepare().traceSample()).isZero();
         assertThat(read("kind: prepare\nprepare: {in: [a.jsonl], trace_sample: 500}\n")
-                        .spec()
                         .prepare()
                         .traceSample())
                 .isEqualTo(500);
-        assertThat(spec.prepare().out()).isNull();
+        assertThat(recipe.prepare().out()).isNull();
         assertThat(read("kind: prepare\nprepare: {in: [a.jsonl], out: made/clean}\n")
-                        .spec()
                         .prepare()
                         .out())
                 .isEqualTo(folder.resolve("made/clean").toString());
-        assertThat(spec.train()).isNull();
+        assertThat(recipe.spec()).isInstanceOf(RunSpec.Prepare.class);
     }
 
     static Stream<Arguments> mistakes() {
@@ -422,7 +418,6 @@ class RecipeReaderTest {
     @Test
     void shouldReadWhatAnEvaluationScores() {
         EvaluationSpec spec = read("kind: eval\neval: {model: run, tasks: [gsm8k, ppl], data: exams, few_shot: 4}\n")
-                .spec()
                 .evaluation();
 
         assertThat(spec)
@@ -447,12 +442,11 @@ class RecipeReaderTest {
 
     @Test
     void shouldReadWhichStepsAreVerified() {
-        RunSpec spec = read("kind: verify\nverify: {run: run, from: 7}\ncluster: {workers: {max: 3}}\n")
-                .spec();
+        Recipe recipe = read("kind: verify\nverify: {run: run, from: 7}\ncluster: {workers: {max: 3}}\n");
 
-        assertThat(spec.verification())
+        assertThat(recipe.verification())
                 .isEqualTo(new VerificationSpec(folder.resolve("run").toString(), null, 7, 0));
-        assertThat(spec.cluster().maxWorkers()).isEqualTo(3);
+        assertThat(recipe.spec().cluster().maxWorkers()).isEqualTo(3);
         assertThat(problems("kind: verify\nverify: {run: run, from: 7, to: 6}\n"))
                 .singleElement()
                 .satisfies(problem -> assertThat(problem.key()).isEqualTo("verify.from"));

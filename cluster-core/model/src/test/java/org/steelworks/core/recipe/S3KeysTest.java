@@ -21,7 +21,7 @@ class S3KeysTest {
         S3Cache cache = S3Cache.ofProcess();
 
         assertThat(recipe.resolvedYaml()).contains("[\"s3://corpus/raw text\", \"/project/local\"]");
-        assertThat(recipe.spec().prepare().inputs())
+        assertThat(recipe.prepare().inputs())
                 .containsExactly(cache.root() + "/objects/corpus/raw text", "/project/local")
                 .map(cache::name)
                 .containsExactly("s3://corpus/raw text", "/project/local");

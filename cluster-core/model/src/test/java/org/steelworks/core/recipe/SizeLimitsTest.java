@@ -90,7 +90,7 @@ class SizeLimitsTest {
                 .isInstanceOf(RecipeException.class)
                 .hasMessageContainingAll("model.init", "131072 at most");
         assertThat(recipe("sft", LLAMA_405B, "lora.rank=1024")
-                        .spec()
+                        .training()
                         .model()
                         .spec()
                         .hasLora())
@@ -126,7 +126,7 @@ class SizeLimitsTest {
     void shouldAcceptTheLargestStep() {
         Recipe recipe = recipe("sft", SMALL, "train.global_batch=1048576", "train.accumulate=16");
 
-        assertThat(recipe.spec().train().leaves()).isEqualTo(65_536);
+        assertThat(recipe.training().train().leaves()).isEqualTo(65_536);
     }
 
     @Test

@@ -14,9 +14,8 @@ class SpecDigestTest {
             .tokenIds(-1, 7)
             .build();
 
-    private static RunSpec run(String folder, long steps, long seed, ClusterSpec cluster, int keep) {
-        return new RunSpec(
-                RunKind.PRETRAIN,
+    private static RunSpec.Training run(String folder, long steps, long seed, ClusterSpec cluster, int keep) {
+        return new RunSpec.Training(
                 new ModelSource(folder + "/config.json", MODEL, null, null),
                 new DataSpec(
                         List.of(new DataSpec.ShardSource(folder + "/shards", 0.5)),
@@ -55,14 +54,9 @@ class SpecDigestTest {
 
     @Test
     void shouldDependOnTheDeviceWithoutNamingTheProcessor() {
-        RunSpec cpu = run("/a", 20, 3407, ONE, 3);
-        RunSpec cuda = new RunSpec(
-                cpu.kind(),
-                cpu.model(),
-                cpu.data(),
-                on(TrainSpec.Device.CUDA, cpu.train()),
-                cpu.checkpoint(),
-                cpu.cluster());
+        RunSpec.Training cpu = run("/a", 20, 3407, ONE, 3);
+        RunSpec.Training cuda = new RunSpec.Training(
+                cpu.model(), cpu.data(), on(TrainSpec.Device.CUDA, cpu.train()), cpu.checkpoint(), cpu.cluster());
 
         assertThat(SpecDigest.canonicalJson(cpu, Map.of("/a/shards", "ab12"))).doesNotContain("device");
         assertThat(SpecDigest.canonicalJson(cuda, Map.of("/a/shards", "ab12"))).contains("\"device\":\"cuda\"");
@@ -70,10 +64,10 @@ class SpecDigestTest {
 
     @Test
     void shouldNameBf16Sums() {
-        RunSpec plain = run("/a", 20, 3407, ONE, 3);
+        RunSpec.Training plain = run("/a", 20, 3407, ONE, 3);
         TrainSpec train =
                 plain.train().withReduceDtype(TrainSpec.ReduceDtype.BF16).withSteps(30);
-        RunSpec bf16 = new RunSpec(plain.kind(), plain.model(), plain.data(), train, plain.checkpoint(), ONE);
+        RunSpec.Training bf16 = new RunSpec.Training(plain.model(), plain.data(), train, plain.checkpoint(), ONE);
 
         assertThat(SpecDigest.canonicalJson(bf16, Map.of("/a/shards", "ab12"))).contains("\"reduce_dtype\":\"bf16\"");
     }
@@ -133,12 +127,11 @@ class SpecDigestTest {
 
     /** Sets with the contents "content 0" and, in folders that end with y or two, "content 1". */
     private static String mixture(String first, double weight, String second, double other) {
-        RunSpec spec = run("/a", 20, 3407, ONE, 3);
+        RunSpec.Training spec = run("/a", 20, 3407, ONE, 3);
         Map<String, String> contents =
                 Map.of("/a/x", "content 0", "/b/one", "content 0", "/a/y", "content 1", "/b/two", "content 1");
         return SpecDigest.of(
-                new RunSpec(
-                        spec.kind(),
+                new RunSpec.Training(
                         spec.model(),
                         new DataSpec(
                                 List.of(

@@ -9,6 +9,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import org.steelworks.core.example.MarkedToken;
+import org.steelworks.core.recipe.RecipeReader;
 import org.steelworks.core.spec.ExamplesSpec;
 import org.steelworks.core.spec.ExamplesSpec.Learn;
 import org.steelworks.core.spec.ExamplesSpec.TooLong;
@@ -57,7 +58,7 @@ final class Requests {
                         packed,
                         maxBad,
                         1),
-                new ObjectiveSpec(kind, 0, null, kind == RunKind.GRPO ? grpo : null),
+                kind == RunKind.GRPO ? new ObjectiveSpec(0, grpo) : RecipeReader.objective(kind, List.of()),
                 length,
                 tokenizer,
                 answers);

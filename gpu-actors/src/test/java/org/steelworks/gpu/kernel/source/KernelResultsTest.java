@@ -9,6 +9,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.steelworks.core.generation.Arithmetic;
+import org.steelworks.core.recipe.RecipeReader;
 import org.steelworks.core.spec.FeedForwardSpec;
 import org.steelworks.core.spec.LoraSpec;
 import org.steelworks.core.spec.ModelSpec;
@@ -89,7 +90,9 @@ class KernelResultsTest {
         KernelSource present = KernelLibrary.kernelSource();
         for (String variant : List.of("raw_raw", "softmoe_v1_raw", "raw_senet")) {
             List<String> kernels = TrainingKernels.of(
-                    GoldenFiles.spec(variant), new ObjectiveSpec(kind, 8, null, null), Arithmetic.V1);
+                    GoldenFiles.spec(variant),
+                    RecipeReader.objective(kind, List.of()).withSampleLength(8),
+                    Arithmetic.V1);
 
             assertThat(KernelResults.ofResources().name(present, kernels))
                     .as(
@@ -104,7 +107,9 @@ class KernelResultsTest {
     void shouldNameLoraKernelsAsStoredRunsDo(RunKind kind) {
         KernelSource kept = KeptKernels.all().get(KeptKernels.LORA);
         KernelSource present = KernelLibrary.kernelSource();
-        ObjectiveSpec objective = kind == RunKind.PRETRAIN ? null : new ObjectiveSpec(kind, 8, null, null);
+        ObjectiveSpec objective = kind == RunKind.PRETRAIN
+                ? null
+                : RecipeReader.objective(kind, List.of()).withSampleLength(8);
         for (String variant : List.of("raw_raw", "softmoe_v3_senet")) {
             ModelSpec base = GoldenFiles.spec(variant);
             ModelSpec model = base.withLora(LoraSpec.onAll(base, 2, 2));
@@ -125,7 +130,7 @@ class KernelResultsTest {
                 .family("llama")
                 .feedForward(FeedForwardSpec.swiGlu(24))
                 .build();
-        List<String> kernels = TrainingKernels.of(llama, new ObjectiveSpec(RunKind.SFT, 8, null, null), Arithmetic.V1);
+        List<String> kernels = TrainingKernels.of(llama, new ObjectiveSpec(8, new ObjectiveSpec.Sft()), Arithmetic.V1);
 
         assertThat(KernelResults.ofResources().name(KernelLibrary.kernelSource(), kernels))
                 .isEqualTo("04a2e27b96be47758af270eded6d787135b4ef9022a01ab72e76474f337c7a17");

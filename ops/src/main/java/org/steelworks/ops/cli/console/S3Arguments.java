@@ -51,7 +51,7 @@ public final class S3Arguments {
     }
 
     /** Downloads what a run in this folder lacks. */
-    public static void fetchForRun(CommandSpec command, RunSpec run, Path dir) throws IOException {
+    public static void fetchForRun(CommandSpec command, RunSpec.Training run, Path dir) throws IOException {
         List<S3Input> inputs = new ArrayList<>(S3Input.ofStart(run, TuningRun.isMade(dir)));
         List<S3Input> shards = S3Input.shards(run, S3Input.Part.ALL);
         if ((run.fork() == null && !KeptInputs.hasBegun(dir)) || !S3Copies.areComplete(shards)) {
@@ -61,7 +61,7 @@ public final class S3Arguments {
     }
 
     /** Downloads what is needed to describe a run's data: its examples, or the indexes of its shards. */
-    public static void fetchForPreview(CommandSpec command, RunSpec run) throws IOException {
+    public static void fetchForPreview(CommandSpec command, RunSpec.Training run) throws IOException {
         fetch(command, run.kind().tunes() ? S3Input.examples(run) : S3Input.shards(run, S3Input.Part.INDEX));
     }
 

@@ -109,11 +109,10 @@ public final class DataCommand implements Runnable {
                     recipe.file() + " is a folder: add --step N for a run, or name a recipe file");
         }
         Recipe read = recipe.read();
-        RunSpec run = read.spec();
-        if (!run.kind().tunes()) {
+        if (!(read.spec() instanceof RunSpec.Training run) || !run.kind().tunes()) {
             throw new CommandFailure(
                     CommandFailure.USAGE,
-                    recipe.file() + " is of kind " + run.kind().key()
+                    recipe.file() + " is of kind " + read.spec().kind().key()
                             + ", which has no examples; name a recipe of kind sft, dpo or grpo");
         }
         HubRecipes.warnOfMissing(spec, read);

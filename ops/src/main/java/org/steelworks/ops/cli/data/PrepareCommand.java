@@ -134,14 +134,13 @@ public final class PrepareCommand implements Callable<Integer> {
                         CommandFailure.USAGE,
                         recipe + ": its kind is " + read.spec().kind().key() + ", a recipe of kind prepare is needed");
             }
-            inputs = read.spec().prepare().inputs().stream().map(Path::of).toList();
-            names = read.spec().prepare().operators();
-            skipped.addAll(read.spec().prepare().skippedOperators());
-            said = said.unless(
-                    read.spec().prepare().document(), read.spec().prepare().encoding());
-            traced = PrepareSpec.documents(
-                    read.spec().prepare().trace(), read.spec().prepare().traceSample());
-            String named = read.spec().prepare().out();
+            inputs = read.prepare().inputs().stream().map(Path::of).toList();
+            names = read.prepare().operators();
+            skipped.addAll(read.prepare().skippedOperators());
+            said = said.unless(read.prepare().document(), read.prepare().encoding());
+            traced =
+                    PrepareSpec.documents(read.prepare().trace(), read.prepare().traceSample());
+            String named = read.prepare().out();
             folder = folder == null && named != null ? Path.of(named) : folder;
         }
         if (inputs.isEmpty() || names == null) {

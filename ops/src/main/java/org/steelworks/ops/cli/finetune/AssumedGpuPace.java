@@ -4,6 +4,7 @@ import org.steelworks.core.model.FlopCount;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.ObjectiveSpec;
+import org.steelworks.core.spec.RunKind;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.ops.run.finetune.Workload;
@@ -26,7 +27,7 @@ final class AssumedGpuPace {
 
     private AssumedGpuPace() {}
 
-    static double stepSeconds(RunSpec run, Workload workload, int workers) {
+    static double stepSeconds(RunSpec.Training run, Workload workload, int workers) {
         ModelSpec model = run.model().spec();
         ParameterTable table = ParameterTable.of(model);
         TrainSpec train = run.train();
@@ -39,7 +40,7 @@ final class AssumedGpuPace {
         int forwardPasses =
                 (train.recomputeLayers() > 0 ? 1 : 0) + (objective != null && objective.needsStart() ? 1 : 0);
         double microBatch = pass * (1 + forwardPasses / 2.0);
-        if (objective != null && objective.grpo() != null) {
+        if (objective != null && objective.kind() == RunKind.GRPO) {
             double weightBytes = (double) table.base().elements() * (mixed ? Short.BYTES : Float.BYTES);
             microBatch += objective.grpo().newTokens()
                     * Math.max(model.layers() * DECODING_LAYER_SECONDS, weightBytes / MEMORY_BYTES_PER_SECOND);

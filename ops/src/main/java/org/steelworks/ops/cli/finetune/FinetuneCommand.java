@@ -263,7 +263,7 @@ public final class FinetuneCommand implements Callable<Integer> {
         Recipe recipe = RecipeOptions.resuming(
                 RecipeOptions.read(spec, folder.recipe(), training.overrides(), folder.run()), folder.run());
         HubRecipes.download(spec, recipe);
-        RunSpec run = recipe.spec();
+        RunSpec.Training run = recipe.training();
         HeldOutAnswers before = answersBefore(spec, folder, run, DeviceChoice.forAnswers(run), request.seconds());
         if (!Files.exists(folder.model())) {
             int exitCode = training.run(spec, recipe, folder.recipe().toString(), folder.run());
@@ -288,7 +288,7 @@ public final class FinetuneCommand implements Callable<Integer> {
 
     /** The starting model's answers, which are generated once. */
     static HeldOutAnswers answersBefore(
-            CommandSpec command, OutputFolder folder, RunSpec run, ModelDevice device, double budget)
+            CommandSpec command, OutputFolder folder, RunSpec.Training run, ModelDevice device, double budget)
             throws IOException, InterruptedException {
         if (Files.exists(folder.before())) {
             return JSON.readValue(folder.before().toFile(), HeldOutAnswers.class);
@@ -303,13 +303,13 @@ public final class FinetuneCommand implements Callable<Integer> {
         return before;
     }
 
-    private static List<ExampleSplit.Question> questions(OutputFolder folder, RunSpec run) throws IOException {
+    private static List<ExampleSplit.Question> questions(OutputFolder folder, RunSpec.Training run) throws IOException {
         return run.kind() == RunKind.PRETRAIN
                 ? DocumentSplit.openings(folder.split())
                 : ExampleSplit.questions(run.examples(), run.kind());
     }
 
-    private void report(OutputFolder folder, BeforeAndAfter result, RunSpec run) throws IOException {
+    private void report(OutputFolder folder, BeforeAndAfter result, RunSpec.Training run) throws IOException {
         OutputFolder.publish(folder.summary(), result.json().toPrettyString() + "\n");
         PrintWriter text = spec.commandLine().getOut();
         text.println();

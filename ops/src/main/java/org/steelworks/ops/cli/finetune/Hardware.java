@@ -44,7 +44,7 @@ record Hardware(boolean local, List<GpuBudget> gpus, int workers, int perMachine
     }
 
     /** Host memory that the fullest machine needs for a run with so many workers. */
-    private long hostBytes(RunSpec run, int count) {
+    private long hostBytes(RunSpec.Training run, int count) {
         int length = run.data().sequenceLength();
         MemoryPlan plan = WorkerNeeds.of(
                         run, count, length, hasGpus() ? gpus.get(0).freeBytes() : 0)
@@ -54,7 +54,7 @@ record Hardware(boolean local, List<GpuBudget> gpus, int workers, int perMachine
     }
 
     /** The memory that a run with so many workers lacks; empty if it fits. */
-    Optional<Shortage> shortage(RunSpec run, int count) {
+    Optional<Shortage> shortage(RunSpec.Training run, int count) {
         for (GpuBudget gpu : gpus.subList(0, Math.min(count, gpus.size()))) {
             long needed = WorkerNeeds.onGpu(run, run.data().sequenceLength()).plannedBytes();
             if (needed > gpu.usableBytes()) {

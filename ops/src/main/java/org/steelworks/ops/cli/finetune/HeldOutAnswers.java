@@ -58,7 +58,7 @@ record HeldOutAnswers(boolean scored, int maxTokens, List<Answer> answers) {
 
     /** The starting model answers as many questions as fit into the time. */
     static HeldOutAnswers before(
-            Path path, RunSpec run, ModelDevice device, List<ExampleSplit.Question> questions, double seconds)
+            Path path, RunSpec.Training run, ModelDevice device, List<ExampleSplit.Question> questions, double seconds)
             throws IOException, InterruptedException {
         RunKind kind = run.kind();
         try (LanguageModel model = load(path, run, device)) {
@@ -88,7 +88,7 @@ record HeldOutAnswers(boolean scored, int maxTokens, List<Answer> answers) {
     }
 
     /** Another model answers the same questions. */
-    HeldOutAnswers after(Path path, RunSpec run, List<ExampleSplit.Question> questions)
+    HeldOutAnswers after(Path path, RunSpec.Training run, List<ExampleSplit.Question> questions)
             throws IOException, InterruptedException {
         try (LanguageModel model = load(path, run, DeviceChoice.forAnswers(run))) {
             List<Integer> asked = answers.stream().map(Answer::question).toList();
@@ -122,7 +122,7 @@ record HeldOutAnswers(boolean scored, int maxTokens, List<Answer> answers) {
                 .orElse(0);
     }
 
-    private static LanguageModel load(Path path, RunSpec run, ModelDevice device) throws IOException {
+    private static LanguageModel load(Path path, RunSpec.Training run, ModelDevice device) throws IOException {
         Thinking thinking = run.kind().tunes() ? run.examples().thinking() : Thinking.AUTO;
         return LanguageModel.load(new ModelChoice(path, null, null, thinking), device);
     }

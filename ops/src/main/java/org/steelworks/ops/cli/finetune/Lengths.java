@@ -25,7 +25,7 @@ record Lengths(List<Integer> all, double answer) {
     private static final int UNLIMITED = 1 << 28;
 
     /** @throws IllegalArgumentException if training would refuse the examples */
-    static Lengths of(RunSpec run) throws IOException {
+    static Lengths of(RunSpec.Training run) throws IOException {
         RowsRequest limited = TuningExamples.request(run);
         RowsRequest request = new RowsRequest(
                 limited.examples(),
@@ -62,8 +62,7 @@ record Lengths(List<Integer> all, double answer) {
     }
 
     private static ObjectiveSpec unlimited(ObjectiveSpec objective) {
-        ObjectiveSpec.Grpo grpo = objective.grpo();
-        if (grpo == null) {
+        if (!(objective.method() instanceof ObjectiveSpec.Grpo grpo)) {
             return objective;
         }
         ObjectiveSpec.Grpo any = new ObjectiveSpec.Grpo(
@@ -81,6 +80,6 @@ record Lengths(List<Integer> all, double answer) {
                 grpo.command(),
                 false,
                 false);
-        return new ObjectiveSpec(objective.kind(), objective.sampleLength(), null, any);
+        return new ObjectiveSpec(objective.sampleLength(), any);
     }
 }

@@ -6,7 +6,7 @@ import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.gpu.plan.GpuBudget;
 
 /** The disk space that a run's checkpoints and its export take. */
-record OutputSize(RunSpec run) {
+record OutputSize(RunSpec.Training run) {
     private static final long LARGE_PARAMETERS = 1_000_000_000;
 
     /** Weights and two moments. */

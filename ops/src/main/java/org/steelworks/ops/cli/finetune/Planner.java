@@ -122,17 +122,17 @@ final class Planner implements FinetuneRule.Machine {
                 4 * rule.model().parameters(), 4 * rule.model().parameters(), 1, 1);
         FinetuneRule.Choice choice = rule.choose(this, request.seconds(), starting + elapsed());
         Recipe first = read(shaped(choice.shape()));
-        requireDisk(first.spec());
+        requireDisk(first.training());
         HubRecipes.download(command, first);
         if (local) {
             // Bad input is refused by now. The exported model will need about as long for its answers.
             double began = elapsed();
             Invocation.of(command).note("Answering held-out questions with the starting model");
             FinetuneCommand.answersBefore(
-                    command, folder, first.spec(), DeviceChoice.forAnswers(first.spec()), request.seconds());
+                    command, folder, first.training(), DeviceChoice.forAnswers(first.training()), request.seconds());
             choice = rule.choose(this, request.seconds(), starting + 2 * elapsed() - began);
         }
-        requireDisk(read(shaped(choice.shape())).spec());
+        requireDisk(read(shaped(choice.shape())).training());
         describeGpus(choice.shape());
         choice.reasons().forEach(say);
         if (!local) {
@@ -166,7 +166,7 @@ final class Planner implements FinetuneRule.Machine {
                         + chosen.withAll(settings).yaml());
     }
 
-    private void requireDisk(RunSpec run) throws IOException {
+    private void requireDisk(RunSpec.Training run) throws IOException {
         FileStore disk = Files.getFileStore(folder.dir());
         // some network file systems report no size
         if (local && disk.getTotalSpace() > 0) {
@@ -176,7 +176,7 @@ final class Planner implements FinetuneRule.Machine {
 
     private void describeGpus(FinetuneRule.Shape shape) {
         if (hardware.hasGpus()) {
-            RunSpec run = read(shaped(shape)).spec();
+            RunSpec.Training run = read(shaped(shape)).training();
             int used = workers(run);
             say.accept(DeviceChoice.describe(
                             used, hardware.gpus().get(0), run.train().precision())
@@ -222,7 +222,7 @@ final class Planner implements FinetuneRule.Machine {
                 .withPath("data.train", OutputFolder.SPLIT + "/" + DocumentSplit.TRAIN_SHARDS)
                 .withPath("data.validation", OutputFolder.SPLIT + "/" + DocumentSplit.HELD_OUT_SHARDS);
         ModelSpec model =
-                read(draft.with("data.sequence_length", 1)).spec().model().spec();
+                read(draft.with("data.sequence_length", 1)).training().model().spec();
         chooseDevice(model);
         ShardIndex index = split.pack(files, model.maxPositions());
         draft = draft.with("train.ignore_index", index.padId()).with("train.loss.normalize", "token");
@@ -255,27 +255,29 @@ final class Planner implements FinetuneRule.Machine {
         probed = List.of("data.train=[{path: " + OutputFolder.SPLIT + "/" + SAMPLE + "}]", "data.validation=[]");
         Recipe recipe = sampleRecipe();
         HubRecipes.downloadTokenizer(command, recipe);
-        draft = draft.with("data.template", recipe.spec().examples().template());
-        Lengths lengths = Lengths.of(recipe.spec());
-        ModelSpec model = recipe.spec().model().spec();
+        draft = draft.with("data.template", recipe.training().examples().template());
+        Lengths lengths = Lengths.of(recipe.training());
+        ModelSpec model = recipe.training().model().spec();
         chooseDevice(model);
         requireMemory(model);
         HubRecipes.download(command, recipe);
-        Optional<UntrainedEnd> untrained = UntrainedEnd.of(recipe.spec());
+        Optional<UntrainedEnd> untrained = UntrainedEnd.of(recipe.training());
         if (untrained.isPresent() && untrained.get().plainWorks() && mayUsePlain(recipe)) {
             say.accept("Format: plain, because the model was not trained on the end token "
                     + untrained.get().token() + " of its chat format");
             draft = draft.with("data.template", ExamplesSpec.PLAIN);
             recipe = sampleRecipe();
-            lengths = Lengths.of(recipe.spec());
+            lengths = Lengths.of(recipe.training());
             untrained = Optional.empty();
         }
         if (kind == RunKind.SFT && split.train() >= MIN_EXAMPLES_FOR_EMPTY_SYSTEM) {
             lengths = withEmptySystem(lengths);
         }
         boolean knowsMarkers = untrained.isEmpty()
-                && (recipe.spec().examples().template().equals(ExamplesSpec.PLAIN)
-                        || StartingModel.of(recipe.spec().model()).template().isPresent());
+                && (recipe.training().examples().template().equals(ExamplesSpec.PLAIN)
+                        || StartingModel.of(recipe.training().model())
+                                .template()
+                                .isPresent());
         FinetuneRule rule =
                 rule(model, knowsMarkers, new FinetuneRule.Data(kind, split.train(), lengths.all(), lengths.answer()));
         if (kind == RunKind.GRPO) {
@@ -341,7 +343,7 @@ final class Planner implements FinetuneRule.Machine {
         Lengths shorter;
         try {
             shorter = Lengths.of(read(without.withAll(probed).with("data.sequence_length", 1))
-                    .spec());
+                    .training());
         } catch (IllegalArgumentException e) {
             // the template has no system role
             return usual;
@@ -360,8 +362,8 @@ final class Planner implements FinetuneRule.Machine {
 
     /** The reference answers may be bare numbers, so the starting model's own answers show how long completions are. */
     private void chooseSampling(int promptTokens, Lengths prompts) throws IOException, InterruptedException {
-        RunSpec run = read(draft.with("grpo.prompt_tokens", 1).with("grpo.new_tokens", 1))
-                .spec();
+        RunSpec.Training run = read(draft.with("grpo.prompt_tokens", 1).with("grpo.new_tokens", 1))
+                .training();
         int room = Math.max(1, run.model().spec().maxPositions() - promptTokens);
         long weightBytes =
                 Float.BYTES * ParameterTable.of(run.model().spec().base()).elements();
@@ -485,7 +487,7 @@ final class Planner implements FinetuneRule.Machine {
     @Override
     public double stepSeconds(FinetuneRule.Shape shape) {
         return paces.computeIfAbsent(shape, unknown -> {
-            RunSpec run = read(shaped(shape).withAll(probed)).spec();
+            RunSpec.Training run = read(shaped(shape).withAll(probed)).training();
             Workload workload = Workload.of(run);
             int workers = workers(run);
             if (hardware.hasGpus()) {
@@ -497,19 +499,19 @@ final class Planner implements FinetuneRule.Machine {
             if (!DeviceFacts.multipliesBfloat16(Placement.HOST)) {
                 // this CPU would emulate the cluster's bf16
                 run = read(shaped(shape).withAll(probed).with("train.precision", "fp32"))
-                        .spec();
+                        .training();
             }
             double leaves = run.train().leaves();
             return measured(run, workload, 1) * Math.ceil(leaves / workers) / leaves;
         });
     }
 
-    private double measured(RunSpec run, Workload workload, int workers) {
+    private double measured(RunSpec.Training run, Workload workload, int workers) {
         return (kind == RunKind.GRPO ? GRPO_OPTIMISM : OPTIMISM)
                 * new PaceProbe(run, workload).plan(Layout.local(workers), null).stepSeconds();
     }
 
-    private int workers(RunSpec run) {
+    private int workers(RunSpec.Training run) {
         return Math.min(
                 hardware.workers(),
                 Math.min(run.cluster().maxWorkers(), run.train().leaves()));
@@ -521,7 +523,7 @@ final class Planner implements FinetuneRule.Machine {
     }
 
     private Optional<Shortage> shortageOf(RecipeDraft keys) {
-        RunSpec run = read(keys).spec();
+        RunSpec.Training run = read(keys).training();
         if (hardware.hasGpus()) {
             // the user's settings may ask for what the card lacks
             gpuRefusal(run.model().spec(), run.train().precision()).ifPresent(why -> {

@@ -124,7 +124,7 @@ final class FolderRun {
                 stages.run(Stage.EXPORT, () -> stages.export(checkpoint, card, !sampling.greedy())),
                 sha256,
                 before,
-                DeviceChoice.forAnswers(recipe.spec()));
+                DeviceChoice.forAnswers(recipe.training()));
     }
 
     CheckpointCatalog checkpoints() throws IOException {
@@ -133,15 +133,15 @@ final class FolderRun {
 
     private LanguageModel untrained(Recipe recipe) throws IOException {
         return LanguageModel.untrained(
-                recipe.spec().model().spec(),
-                recipe.spec().train().seed(),
+                recipe.training().model().spec(),
+                recipe.training().train().seed(),
                 dir.resolve("tokenizer"),
-                DeviceChoice.forAnswers(recipe.spec()));
+                DeviceChoice.forAnswers(recipe.training()));
     }
 
     /** Trains to the end, and returns the last step. An interrupted run is resumed, and its earlier kills are counted. */
     long train(LocalNode node, Recipe recipe, int kills) throws Exception {
-        long steps = recipe.spec().train().steps();
+        long steps = recipe.training().train().steps();
         RunRecord earlier = RunRecord.read(dir.resolve("run"));
         if (earlier.steps() > 0) {
             console.say("  step " + earlier.steps() + " of " + steps + " is done, kills so far: " + earlier.kills());
@@ -157,7 +157,7 @@ final class FolderRun {
         return new TrainJob(
                         node,
                         recipe.resolvedYaml(),
-                        recipe.spec().train().steps(),
+                        recipe.training().train().steps(),
                         dir.resolve("recipe.yaml").toString(),
                         dir.resolve("run"),
                         workers)
@@ -214,9 +214,10 @@ final class FolderRun {
         summary.put("documents_quarantined", cleaned.total().quarantined());
         summary.put("tokens", index.tokens());
         summary.put(
-                "parameters", ParameterTable.of(recipe.spec().model().spec()).elements());
-        summary.put("steps", recipe.spec().train().steps());
-        summary.put("seed", recipe.spec().train().seed());
+                "parameters",
+                ParameterTable.of(recipe.training().model().spec()).elements());
+        summary.put("steps", recipe.training().train().steps());
+        summary.put("seed", recipe.training().train().seed());
         summary.put("first_loss", record.firstLoss());
         summary.put("last_loss", record.lastLoss());
         summary.put("workers", workers);

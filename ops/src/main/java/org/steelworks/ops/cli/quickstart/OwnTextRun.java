@@ -109,8 +109,8 @@ public final class OwnTextRun {
         }
         Recipe planned = stages.run(Stage.CHOOSE, () -> recipe(index, finishing, seed));
         Opening opening = Opening.of(Files.exists(heldOut()) ? List.of(heldOut()) : List.of(), documents);
-        Sampling sampling =
-                new Sampling(TEMPERATURE, TOP_K, 1, 1, planned.spec().train().seed());
+        Sampling sampling = new Sampling(
+                TEMPERATURE, TOP_K, 1, 1, planned.training().train().seed());
         ModelCard card = new ModelCard(dir.getFileName().toString(), List.of("text of its maker"), List.of());
         String prompt = opening.prompts().get(0);
         FolderRun.Trained trained =
@@ -138,10 +138,10 @@ public final class OwnTextRun {
 
     /** Trains, and returns the step to export. */
     private long train(LocalNode node, Recipe recipe, ShardIndex index, double finishing) throws Exception {
-        TrainSpec train = recipe.spec().train();
+        TrainSpec train = recipe.training().train();
         RunRecord earlier = RunRecord.read(dir.resolve("run"));
         if (earlier.steps() < train.steps() && OwnTextRecipe.isRevisable(dir, train)) {
-            long perStep = (long) train.globalBatch() * recipe.spec().data().sequenceLength();
+            long perStep = (long) train.globalBatch() * recipe.training().data().sequenceLength();
             // a resumed run counts the time of its earlier steps
             DoubleSupplier clock = () -> earlier.seconds() + stages.elapsed();
             TimeRule rule = timeRule(clock.getAsDouble(), finishing, ModelChoice.mostSteps(index.tokens(), perStep));
@@ -280,13 +280,14 @@ public final class OwnTextRun {
         return FolderRun.read(file);
     }
 
-    private RunSpec oneStep(Path folder, ShardIndex index, ModelChoice.Size size, int microBatch) throws IOException {
+    private RunSpec.Training oneStep(Path folder, ShardIndex index, ModelChoice.Size size, int microBatch)
+            throws IOException {
         int sequence = index.blockLength() - 1;
         ModelSpec model = OwnTextRecipe.model(size, index.vocabularySize(), sequence);
         ModelChoice choice = new ModelChoice(size, sequence, microBatch, 1, index.tokens());
         return FolderRun.read(
                         OwnTextRecipe.write(folder, model, choice, spec.workers(), FolderRun.DEFAULT_SEED, device))
-                .spec();
+                .training();
     }
 
     /** Tokens per second; 0 for a size that does not fit the GPU. */
@@ -298,7 +299,7 @@ public final class OwnTextRun {
                     && !device.fits(oneStep(aside, index, size, ModelChoice.MOST_MICRO_BATCH))) {
                 return 0;
             }
-            RunSpec probe = oneStep(aside, index, size, 1);
+            RunSpec.Training probe = oneStep(aside, index, size, 1);
             return new PaceProbe(probe, Workload.full(probe))
                             .plan(Layout.local(spec.workers()), null)
                             .tokensPerSecond()

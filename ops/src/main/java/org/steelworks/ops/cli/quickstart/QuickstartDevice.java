@@ -48,7 +48,7 @@ record QuickstartDevice(GpuBudget gpu) {
                 + precision().key();
     }
 
-    boolean fits(RunSpec run) {
+    boolean fits(RunSpec.Training run) {
         return gpu == null
                 || WorkerNeeds.onGpu(run, run.data().sequenceLength()).fits(gpu);
     }

@@ -129,7 +129,7 @@ public final class QuickstartRun {
         NextSteps.of(dir, spec.workers())
                 .lines(
                         summary.path("questions").path("known").asText(),
-                        recipe.spec().train().seed(),
+                        recipe.training().train().seed(),
                         trained.device().isGpu() || !GpuSetup.here().ready() ? "" : " --device cpu")
                 .forEach(console::say);
         return file;

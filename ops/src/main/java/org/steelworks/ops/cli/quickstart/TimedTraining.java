@@ -48,7 +48,7 @@ final class TimedTraining {
     void train(LocalNode node, Recipe first) throws IOException, InterruptedException {
         Recipe recipe = first;
         while (true) {
-            Watch watch = new Watch(node, recipe.spec().train());
+            Watch watch = new Watch(node, recipe.training().train());
             JobView end = run.job(node, recipe, watch);
             if (end.state() != JobState.STOPPED || !watch.stopped) {
                 run.requireSuccess(end);

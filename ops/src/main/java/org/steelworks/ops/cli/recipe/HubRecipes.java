@@ -68,7 +68,7 @@ public final class HubRecipes {
 
     /** Downloads only the tokenizer of a fine-tuning recipe. */
     public static void downloadTokenizer(CommandSpec command, Recipe recipe) {
-        String key = recipe.spec().model().tokenizer() == null ? "model.init" : "model.tokenizer";
+        String key = recipe.training().model().tokenizer() == null ? "model.init" : "model.tokenizer";
         recipe.hubModels().stream()
                 .filter(use -> use.key().equals(key))
                 .forEach(use -> HubArguments.fetch(command, use.name(), HubPart.TOKENIZER));

@@ -109,11 +109,10 @@ public final class PlanCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         Recipe read = dir == null ? recipe.read() : RecipeOptions.resuming(recipe.read(dir), dir);
-        RunSpec run = read.spec();
-        if (!run.kind().trains()) {
+        if (!(read.spec() instanceof RunSpec.Training run)) {
             throw new CommandFailure(
                     CommandFailure.USAGE,
-                    recipe.file() + ": a recipe of kind " + run.kind().key() + " trains nothing");
+                    recipe.file() + ": a recipe of kind " + read.spec().kind().key() + " trains nothing");
         }
         int count = workers != null
                 ? workers
@@ -232,7 +231,8 @@ public final class PlanCommand implements Callable<Integer> {
         }
     }
 
-    private ObjectNode plan(RunSpec run, Workload workload, Layout layout, Optional<GpuBudget> gpu) throws IOException {
+    private ObjectNode plan(RunSpec.Training run, Workload workload, Layout layout, Optional<GpuBudget> gpu)
+            throws IOException {
         int workers = layout.workers();
         ParameterTable table = ParameterTable.of(run.model().spec());
         TrainSpec train = run.train();
@@ -347,7 +347,7 @@ public final class PlanCommand implements Callable<Integer> {
     }
 
     /** Measures the data plane, and adds what a step sends between machines. */
-    private NetworkPlan network(ObjectNode plan, RunSpec run, Layout layout) throws IOException {
+    private NetworkPlan network(ObjectNode plan, RunSpec.Training run, Layout layout) throws IOException {
         int cores = Runtime.getRuntime().availableProcessors();
         int threads = layout.perMachine() * ExchangeSettings.aeron().tcpThreadsFor(cores);
         NetworkPlan network =

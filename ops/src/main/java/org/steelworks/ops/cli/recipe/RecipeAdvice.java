@@ -26,12 +26,12 @@ import org.steelworks.text.tokens.Tokenizer;
  */
 public final class RecipeAdvice {
     private final Recipe recipe;
-    private final RunSpec spec;
+    private final RunSpec.Training spec;
     private final int blockLength;
 
     private RecipeAdvice(Recipe recipe) {
         this.recipe = recipe;
-        this.spec = recipe.spec();
+        this.spec = recipe.training();
         this.blockLength = spec.data().sequenceLength() + 1;
     }
 
@@ -43,7 +43,7 @@ public final class RecipeAdvice {
     /** The passes of a pretraining recipe over its shard sets. */
     static SourcePasses passes(Recipe recipe) {
         RecipeAdvice shards = new RecipeAdvice(recipe);
-        RunSpec run = recipe.spec();
+        RunSpec.Training run = recipe.training();
         return SourcePasses.of(
                 run.train().steps(),
                 run.train().globalBatch(),

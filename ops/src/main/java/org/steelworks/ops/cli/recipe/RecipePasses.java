@@ -15,8 +15,7 @@ public final class RecipePasses {
     /** The passes and their warnings as lines, for a recipe of any kind and its stages. */
     public static List<String> ofJob(Recipe recipe) {
         List<String> lines = new ArrayList<>();
-        RunSpec run = recipe.spec();
-        if (run.kind().trains()) {
+        if (recipe.spec() instanceof RunSpec.Training run) {
             // encoding takes seconds, and only packing makes the number of rows a poor estimate
             boolean encodes =
                     run.kind().tunes() && run.examples().packed() && run.model().init() != null;
@@ -34,7 +33,7 @@ public final class RecipePasses {
 
     /** Empty for a fork, whose data are those of its parent's folder. */
     static SourcePasses of(Recipe recipe, Workload workload) {
-        RunSpec run = recipe.spec();
+        RunSpec.Training run = recipe.training();
         if (run.fork() != null) {
             return new SourcePasses(List.of());
         }

@@ -46,24 +46,24 @@ public final class RecipeWarnings {
      */
     public static void print(Recipe recipe, String job, JsonNode status, PrintWriter err) {
         if (recipe.spec().kind().trains()) {
-            print(recipe, "", cluster(recipe.spec(), job, status), err);
+            print(recipe, "", cluster(recipe.training(), job, status), err);
             printEndToken(recipe, err);
         }
         for (int i = 0; i < recipe.stages().size(); i++) {
             Recipe stage = recipe.stages().get(i);
             if (stage.spec().kind().trains()) {
-                print(stage, "stages." + (i + 1) + ".", cluster(stage.spec(), job, status), err);
+                print(stage, "stages." + (i + 1) + ".", cluster(stage.training(), job, status), err);
             }
         }
     }
 
     /** Warns of an end token that LoRA cannot learn. A run logs this itself, so only commands that do not show its log call this. */
     public static void printEndToken(Recipe recipe, PrintWriter err) {
-        UntrainedEnd.warning(recipe.spec()).ifPresent(found -> print(recipe, "", found, err));
+        UntrainedEnd.warning(recipe.training()).ifPresent(found -> print(recipe, "", found, err));
     }
 
     /** Cores are not idle where another job may take them. */
-    private static Cpus cluster(RunSpec run, String job, JsonNode status) {
+    private static Cpus cluster(RunSpec.Training run, String job, JsonNode status) {
         for (JsonNode other : status.path("jobs")) {
             String state = other.path("state").asText();
             if (!other.path("id").asText().equals(job)
@@ -85,7 +85,7 @@ public final class RecipeWarnings {
     }
 
     private static void print(Recipe recipe, String prefix, Cpus cpus, PrintWriter err) {
-        RunSpec run = recipe.spec();
+        RunSpec.Training run = recipe.training();
         TrainSpec train = run.train();
         long parameters = ParameterTable.of(run.model().spec().base()).elements();
         Stream.of(
@@ -110,7 +110,7 @@ public final class RecipeWarnings {
                         found.hint()));
     }
 
-    private static Optional<Warning> warmup(RunSpec run) {
+    private static Optional<Warning> warmup(RunSpec.Training run) {
         try {
             OptionalLong steps =
                     ExampleCount.stepsBelow(run, run.train().schedule().warmupSteps());

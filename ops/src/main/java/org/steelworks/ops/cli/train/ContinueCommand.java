@@ -67,7 +67,7 @@ public final class ContinueCommand implements Callable<Integer> {
                     CommandFailure.NOT_FOUND,
                     folder + " holds no run: there is no " + RunFolder.RECIPE + "; name the --dir of a training run");
         }
-        RunSpec run = TuningRun.read(read(recorded, List.of()).spec(), folder);
+        RunSpec.Training run = TuningRun.read(read(recorded, List.of()).training(), folder);
         TrainSpec finished = run.train();
         requireFinished(folder, recorded, finished.steps());
         long last = Math.addExact(finished.steps(), Long.parseLong(steps.substring(1)));
@@ -79,7 +79,7 @@ public final class ContinueCommand implements Callable<Integer> {
                     "train.schedule.decay_steps=" + finished.schedule().decaySteps()));
         }
         Recipe longer = read(recorded, overrides);
-        String idle = IdleStepsRule.reason(longer.spec().train(), finished.steps(), folder);
+        String idle = IdleStepsRule.reason(longer.training().train(), finished.steps(), folder);
         if (idle != null && !rateZero) {
             throw new CommandFailure(CommandFailure.USAGE, idle);
         }

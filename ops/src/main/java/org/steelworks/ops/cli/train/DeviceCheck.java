@@ -20,7 +20,7 @@ final class DeviceCheck {
     private DeviceCheck() {}
 
     /** @throws DeviceMissingException without a GPU that supports the run's model and precision */
-    static GpuBudget requireGpu(RunSpec run) {
+    static GpuBudget requireGpu(RunSpec.Training run) {
         try (DeviceThread thread = DeviceThread.start(Placement.CUDA, DeviceSettings.DEFAULT)) {
             return thread.call("look for the device", () -> {
                 try (KernelLibrary library = KernelLibrary.open(Placement.CUDA)) {
@@ -36,7 +36,7 @@ final class DeviceCheck {
     }
 
     /** Refuses a run that cannot fit, and warns of one that probably does not. */
-    static void requireMemory(RunSpec run, GpuBudget gpu, PrintWriter err) {
+    static void requireMemory(RunSpec.Training run, GpuBudget gpu, PrintWriter err) {
         if (WorkerNeeds.onGpu(run, run.data().sequenceLength()).fits(gpu)) {
             return;
         }

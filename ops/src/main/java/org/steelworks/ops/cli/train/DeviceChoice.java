@@ -99,7 +99,7 @@ public final class DeviceChoice {
     }
 
     /** Where this process generates text with a run's model. */
-    public static ModelDevice forAnswers(RunSpec run) {
+    public static ModelDevice forAnswers(RunSpec.Training run) {
         int threads = run.cluster().threadsPerWorker();
         return run.train().device() == TrainSpec.Device.CUDA
                 ? new ModelDevice(Placement.CUDA, threads, run.train().precision())

@@ -44,7 +44,7 @@ record LocalPipeline(CommandSpec command, LocalTraining training, PipelineStages
     }
 
     private void evaluate(Recipe recipe, Path folder) throws IOException {
-        EvalSpec wanted = EvalMain.spec(recipe.spec(), folder);
+        EvalSpec wanted = EvalMain.spec(recipe, folder);
         ScoreReport report = EvalCommand.score(command, wanted.withModel(StepArguments.local(command, wanted.model())));
         PrintWriter out = command.commandLine().getOut();
         ScoreText.print(out, report, false);

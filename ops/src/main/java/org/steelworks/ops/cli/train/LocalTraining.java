@@ -93,14 +93,14 @@ public final class LocalTraining {
     public int run(CommandSpec command, Recipe recipe, String name, Path folder) throws Exception {
         // A command with --device has already said which device it uses.
         if (!announcedCpu
-                && recipe.spec().train().device() == TrainSpec.Device.CPU
+                && recipe.training().train().device() == TrainSpec.Device.CPU
                 && command.findOption("--device") == null) {
             announcedCpu = true;
             GpuSetup.here()
                     .cpuNotice("start a new run with --set train.device=cuda")
                     .ifPresent(Invocation.of(command)::note);
         }
-        S3Arguments.fetchForRun(command, recipe.spec(), folder);
+        S3Arguments.fetchForRun(command, recipe.training(), folder);
         try (ReplayProgress progress = new ReplayProgress(command, "replaying")) {
             RunOrigin.prepareLocally(recipe, folder, progress);
         }
@@ -115,18 +115,20 @@ public final class LocalTraining {
         String text = there == null ? recipe.resolvedYaml() : RunThreads.in(recipe.resolvedYaml(), there.recorded());
 
         int slots = workers != null ? workers : Math.min(recipe.spec().cluster().maxWorkers(), devices(recipe));
-        if (recipe.spec().train().device() == TrainSpec.Device.CUDA) {
-            GpuBudget first = DeviceCheck.requireGpu(recipe.spec());
+        if (recipe.training().train().device() == TrainSpec.Device.CUDA) {
+            GpuBudget first = DeviceCheck.requireGpu(recipe.training());
             if (!holdsRun(folder)) {
                 // other GPUs may be free, and each worker checks its own
                 DeviceCheck.requireMemory(
-                        recipe.spec(),
+                        recipe.training(),
                         slots > 1 ? first.idle() : first,
                         command.commandLine().getErr());
             }
         }
         if (holdsRun(folder)) {
-            RepeatedSteps.of(folder, RunFolder.checkpoints(folder, recipe.spec().checkpoint()))
+            RepeatedSteps.of(
+                            folder,
+                            RunFolder.checkpoints(folder, recipe.training().checkpoint()))
                     .sentence()
                     .ifPresent(command.commandLine().getErr()::println);
         } else {
@@ -152,10 +154,10 @@ public final class LocalTraining {
         try (LocalNode node = LocalNode.start(options);
                 StatusLine status = Invocation.of(command).status()) {
             command.commandLine().getErr().println("Dashboard " + node.url() + ", token in " + node.tokenFile());
-            TrainJob job = new TrainJob(node, text, recipe.spec().train().steps(), name, folder, slots);
+            TrainJob job = new TrainJob(node, text, recipe.training().train().steps(), name, folder, slots);
             ConsoleProgress progress = new ConsoleProgress(status);
             JobView end = job.runUntilSignal(progress, status::say);
-            String mirror = recipe.spec().checkpoint().mirror();
+            String mirror = recipe.training().checkpoint().mirror();
             if (mirror != null && end.state() == JobState.SUCCEEDED && !progress.hadEvents()) {
                 new ConsoleMirror(command).catchUpFinished(folder, mirror);
             }
@@ -173,7 +175,7 @@ public final class LocalTraining {
                 .anyMatch(setting -> setting.key().equals(FixedRecipeKeys.THREADS)
                         && setting.origin().kind() == Origin.Kind.BUILT_IN);
         // GPU runs of earlier releases have another default
-        boolean saysNothing = isDefault && recipe.spec().train().device() == TrainSpec.Device.CUDA;
+        boolean saysNothing = isDefault && recipe.training().train().device() == TrainSpec.Device.CUDA;
         return threads == null && there != null && (saysNothing || asked == there.recorded()) ? there.present() : asked;
     }
 
@@ -185,7 +187,7 @@ public final class LocalTraining {
 
     /** As many workers as this machine has devices for: cores, or NVIDIA devices, of which each gets its own. */
     private static int devices(Recipe recipe) {
-        return recipe.spec().train().device() == TrainSpec.Device.CUDA
+        return recipe.training().train().device() == TrainSpec.Device.CUDA
                 ? Math.max(1, CudaDevices.here().names().size())
                 : Runtime.getRuntime().availableProcessors();
     }

@@ -49,12 +49,12 @@ final class EvalFolder {
         Optional<EvalFolder> begun = begun(request);
         return begun.isPresent()
                 ? begun.get()
-                : open(request, Path.of(request.recipe().spec().evaluation().model()));
+                : open(request, Path.of(request.recipe().evaluation().model()));
     }
 
     /** The task that chooses the job's checkpoint; empty where none is needed, or an earlier choice still holds. */
     static Optional<FindCheckpoint> search(RunRequest request) throws IOException {
-        EvaluationSpec wanted = request.recipe().spec().evaluation();
+        EvaluationSpec wanted = request.recipe().evaluation();
         if (wanted.checkpoints().equals(EvaluationSpec.ALL)) {
             return Optional.empty();
         }
@@ -76,8 +76,7 @@ final class EvalFolder {
             return Optional.empty();
         }
         Recipe recipe = read(Files.readString(pinned), request.dir(), Overrides.none());
-        HeldCheckpoint held =
-                HeldCheckpoint.of(Path.of(recipe.spec().evaluation().model()), request.job());
+        HeldCheckpoint held = HeldCheckpoint.of(Path.of(recipe.evaluation().model()), request.job());
         held.hold();
         return Optional.of(new EvalFolder(request.dir(), recipe, held));
     }
@@ -125,7 +124,7 @@ final class EvalFolder {
     }
 
     String model() {
-        return recipe.spec().evaluation().model();
+        return recipe.evaluation().model();
     }
 
     Path results() {

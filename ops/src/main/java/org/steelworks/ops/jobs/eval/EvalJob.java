@@ -95,7 +95,7 @@ public final class EvalJob extends ProcessPoolJob {
     private EvalJob(Beginning beginning, EvalTurns turns, NextCheckpoint first) {
         super(beginning, "evaluator");
         this.turns = turns;
-        String model = request.recipe().spec().evaluation().model();
+        String model = request.recipe().evaluation().model();
         Reason what = turns.many() ? ReasonCode.EVAL_STARTS_ALL.of(model) : ReasonCode.EVAL_STARTS.of(turns.name());
         say("started", "", request.resume() ? ReasonCode.WORK_RESUMES.of() : what);
         findHosts();

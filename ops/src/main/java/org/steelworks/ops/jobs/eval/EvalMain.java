@@ -19,9 +19,9 @@ import org.slf4j.LoggerFactory;
 import org.steelworks.core.io.Daemons;
 import org.steelworks.core.io.Futures;
 import org.steelworks.core.recipe.Overrides;
+import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.spec.EvaluationSpec;
 import org.steelworks.core.spec.RunKind;
-import org.steelworks.core.spec.RunSpec;
 import org.steelworks.core.spec.Thinking;
 import org.steelworks.eval.inference.ModelDevice;
 import org.steelworks.eval.run.EvalRun;
@@ -63,13 +63,11 @@ public final class EvalMain {
         int threads() throws IOException {
             return ReferenceWork.read(recipe)
                     .map(work -> work.settings().threads())
-                    .orElseGet(() -> run().cluster().threadsPerWorker());
+                    .orElseGet(() -> run().spec().cluster().threadsPerWorker());
         }
 
-        RunSpec run() {
-            return RunRecipes.reader()
-                    .read(recipe, "recipe", Path.of(out), Overrides.none())
-                    .spec();
+        Recipe run() {
+            return RunRecipes.reader().read(recipe, "recipe", Path.of(out), Overrides.none());
         }
     }
 
@@ -100,8 +98,8 @@ public final class EvalMain {
                 reference.get().answer(() -> JSON.readValue(lines.take(), Ask.class), this::say);
                 return 0;
             }
-            RunSpec run = begin.run();
-            if (run.kind() == RunKind.VERIFY) {
+            Recipe run = begin.run();
+            if (run.spec().kind() == RunKind.VERIFY) {
                 VerifyWork.answer(run.verification(), () -> JSON.readValue(lines.take(), Ask.class), this::say);
             } else if (begin.publish() != 0) {
                 EvalSpec spec = spec(run, Path.of(begin.out()));
@@ -158,7 +156,7 @@ public final class EvalMain {
     }
 
     /** What a recipe of kind {@code eval} wants, with the results in {@code out}. */
-    public static EvalSpec spec(RunSpec run, Path out) {
+    public static EvalSpec spec(Recipe run, Path out) {
         EvaluationSpec wanted = run.evaluation();
         return new EvalSpec(
                 Path.of(wanted.model()),
@@ -169,7 +167,8 @@ public final class EvalMain {
                 wanted.limit() == 0 ? EvalSpec.ALL : wanted.limit(),
                 wanted.fewShot(),
                 null,
-                new ModelDevice(Placement.of(wanted.device()), run.cluster().threadsPerWorker(), wanted.precision()),
+                new ModelDevice(
+                        Placement.of(wanted.device()), run.spec().cluster().threadsPerWorker(), wanted.precision()),
                 new PromptOptions(
                         wanted.chat(),
                         wanted.letters(),

@@ -25,10 +25,9 @@ final class EvalTurns {
     }
 
     static EvalTurns of(RunRequest request, Clock clock) throws IOException {
-        boolean all = request.recipe().spec().evaluation().checkpoints().equals(EvaluationSpec.ALL);
+        boolean all = request.recipe().evaluation().checkpoints().equals(EvaluationSpec.ALL);
         return new EvalTurns(
-                request,
-                all ? CheckpointSeries.of(EvalMain.spec(request.recipe().spec(), request.dir()), clock) : null);
+                request, all ? CheckpointSeries.of(EvalMain.spec(request.recipe(), request.dir()), clock) : null);
     }
 
     /** Whether there may be several. */

@@ -20,7 +20,7 @@ record PlanVerification(JobId job, Recipe recipe, Path dir) implements ChildTask
 
     @Override
     public String activity() {
-        return "reading the run in " + recipe.spec().verification().run();
+        return "reading the run in " + recipe.verification().run();
     }
 
     /** Only the job that gets the result releases the checkpoints. */

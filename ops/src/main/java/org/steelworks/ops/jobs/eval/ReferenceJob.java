@@ -113,7 +113,7 @@ public final class ReferenceJob extends ProcessPoolJob {
         hire(new ReferenceWork(
                 source.value(),
                 model,
-                ReferenceScorer.Settings.of(request.recipe().spec()),
+                ReferenceScorer.Settings.of(request.recipe().training()),
                 pairBytes)::write);
         findHosts();
     }

@@ -45,11 +45,10 @@ public final class VerifyFolder {
     /** Opens the folder; the first time, the newest step of the ledger becomes the last one where the recipe leaves that open. */
     static VerifyFolder open(JobId job, Recipe submitted, Path dir) throws IOException {
         Path pinned = dir.resolve(PINNED);
-        VerificationSpec asked = submitted.spec().verification();
+        VerificationSpec asked = submitted.verification();
         Path run = Path.of(asked.run());
         long to = Files.exists(pinned)
                 ? read(Files.readString(pinned), dir, Overrides.none())
-                        .spec()
                         .verification()
                         .to()
                 : LedgerReplay.last(run, asked.from(), asked.to() == 0 ? null : asked.to());
@@ -80,7 +79,7 @@ public final class VerifyFolder {
     }
 
     VerificationSpec spec() {
-        return recipe.spec().verification();
+        return recipe.verification();
     }
 
     /** What all who verify must see alike. */

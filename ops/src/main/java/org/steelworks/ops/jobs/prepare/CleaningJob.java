@@ -130,7 +130,7 @@ public final class CleaningJob extends AbstractBehavior<CleaningJob.Message> {
 
     private ChildSteps read() throws IOException {
         Files.writeString(request.dir().resolve(RECIPE), request.recipe().resolvedYaml());
-        return ChildSteps.of(tasks, request.recipe().spec().prepare(), request.dir());
+        return ChildSteps.of(tasks, request.recipe().prepare(), request.dir());
     }
 
     @Override

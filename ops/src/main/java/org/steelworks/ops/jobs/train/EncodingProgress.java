@@ -11,12 +11,12 @@ import org.steelworks.ops.run.finetune.TuningRun;
 final class EncodingProgress implements RowsProgress {
     private static final long REPORT_NS = 1_000_000_000L;
 
-    private final RunSpec spec;
+    private final RunSpec.Training spec;
     private final TaskProgress progress;
     private long reportedNs = System.nanoTime();
     private long rows;
 
-    EncodingProgress(RunSpec spec, TaskProgress progress) {
+    EncodingProgress(RunSpec.Training spec, TaskProgress progress) {
         this.spec = spec;
         this.progress = progress;
     }

@@ -24,7 +24,8 @@ import org.steelworks.ops.run.history.RunOrigin;
  * @param spec the prepared run
  * @param known its data record; null for a new run
  */
-record IdentifyRun(RunId id, Recipe recipe, RunSpec spec, Path dir, long fence, DataRecord known, ShardListing listing)
+record IdentifyRun(
+        RunId id, Recipe recipe, RunSpec.Training spec, Path dir, long fence, DataRecord known, ShardListing listing)
         implements ChildTask<RunDataState.Digests> {
     @Override
     public ChildTask.Kind kind() {

@@ -32,7 +32,7 @@ final class JobMirror implements Consumer<RunNews> {
     private volatile Reason restored = Reason.NONE;
 
     JobMirror(RunRequest request, String node) {
-        CheckpointSpec spec = request.recipe().spec().checkpoint();
+        CheckpointSpec spec = request.recipe().training().checkpoint();
         this.request = request;
         this.place = Mirror.of(request.dir(), spec);
         this.mirror = place.map(to ->

@@ -26,7 +26,7 @@ import org.steelworks.ops.run.history.RunOrigin;
 record PrepareFolder(JobId job, Recipe recipe, Path dir, boolean confined, ReferencePass.Scored scored)
         implements ChildTask<PrepareFolder.Prepared> {
     /** @param examples describes the examples if they were just encoded; else empty */
-    record Prepared(RunSpec spec, Arithmetic arithmetic, String examples) {}
+    record Prepared(RunSpec.Training spec, Arithmetic arithmetic, String examples) {}
 
     @Override
     public ChildTask.Kind kind() {
@@ -36,11 +36,11 @@ record PrepareFolder(JobId job, Recipe recipe, Path dir, boolean confined, Refer
     @Override
     public String activity() {
         return "preparing " + dir + " from "
-                + (recipe.spec().fork() == null
+                + (recipe.training().fork() == null
                         ? Objects.toString(
-                                recipe.spec().model().init(),
-                                recipe.spec().model().config())
-                        : recipe.spec().fork().run());
+                                recipe.training().model().init(),
+                                recipe.training().model().config())
+                        : recipe.training().fork().run());
     }
 
     @Override
@@ -49,13 +49,13 @@ record PrepareFolder(JobId job, Recipe recipe, Path dir, boolean confined, Refer
         if (refusal != null) {
             throw new IOException(refusal);
         }
-        new FetchInputs(S3Input.ofStart(recipe.spec(), TuningRun.isMade(dir))).run(progress);
+        new FetchInputs(S3Input.ofStart(recipe.training(), TuningRun.isMade(dir))).run(progress);
         RunOrigin.prepare(recipe, dir, confined, new JobReplay(job, progress));
         boolean wasEncoded = TuningRun.isMade(dir);
-        RunSpec spec = TuningRun.prepared(
-                confined ? recipe.spec().asConfined() : recipe.spec(),
+        RunSpec.Training spec = TuningRun.prepared(
+                confined ? recipe.training().asConfined() : recipe.training(),
                 dir,
-                new EncodingProgress(recipe.spec(), progress),
+                new EncodingProgress(recipe.training(), progress),
                 scored);
         return new Prepared(
                 spec, TuningRun.firstArithmetic(spec, dir), wasEncoded ? "" : TuningRun.examples(spec, dir));

@@ -121,7 +121,7 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
     /** DPO's reference pass on the GPU nodes, or null. */
     private ActorRef<RunUpdate> reference;
     /** The recipe's run, with its rows where it is one that fine-tunes. */
-    private RunSpec spec;
+    private RunSpec.Training spec;
 
     private Arithmetic firstArithmetic;
     private DataRecord known;
@@ -258,7 +258,7 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
 
     private long newestCheckpoint() {
         Path checkpoints =
-                RunFolder.checkpoints(request.dir(), request.recipe().spec().checkpoint());
+                RunFolder.checkpoints(request.dir(), request.recipe().training().checkpoint());
         try {
             return new CheckpointCatalog(new DirectoryStore(checkpoints)).newestStep();
         } catch (IOException e) {
@@ -570,7 +570,7 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
         return waiting.unstashAll(this);
     }
 
-    private RunAssignment assignment(RunSpec of, RunFolder folder, int validationBatches) {
+    private RunAssignment assignment(RunSpec.Training of, RunFolder folder, int validationBatches) {
         SaveSchedule saves = SaveSchedule.of(of.checkpoint(), of.train().steps());
         return RunAssignment.of(
                         run(),

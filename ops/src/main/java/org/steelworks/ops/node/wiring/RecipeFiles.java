@@ -53,37 +53,38 @@ public final class RecipeFiles {
      */
     static List<Missing> missing(Recipe recipe, UnaryOperator<Path> here) {
         RecipeFiles files = new RecipeFiles(recipe, here);
-        RunSpec spec = recipe.spec();
-        if (spec.model() != null) {
-            files.model("model.init", spec.model().init());
-            files.folder("model.tokenizer", spec.model().tokenizer());
-        }
-        if (spec.data() != null) {
-            files.shards("data.train", spec.data().train());
-            files.shards("data.validation", spec.data().validation());
-        }
-        if (spec.fork() != null) {
-            files.folder("fork.run", spec.fork().run());
-        } else if (spec.examples() != null) {
-            files.examples("data.train", spec.examples().train());
-            files.examples("data.validation", spec.examples().validation());
-        }
-        if (spec.prepare() != null) {
-            files.cleaning(spec.prepare());
-        }
-        if (spec.evaluation() != null) {
-            files.model("eval.model", spec.evaluation().model());
-            files.folder("eval.tokenizer", spec.evaluation().tokenizer());
-            files.folder("eval.data", spec.evaluation().data());
-        }
-        if (spec.verification() != null) {
-            files.folder("verify.run", spec.verification().run());
-            files.folder("verify.checkpoints", spec.verification().checkpoints());
-        }
-        for (int stage = 0; stage < recipe.stages().size(); stage++) {
-            files.stage(stage + 1, missing(recipe.stages().get(stage), here));
+        switch (recipe.spec().kind()) {
+            case PRETRAIN, SFT, DPO, GRPO -> files.training(recipe.training());
+            case PREPARE -> files.cleaning(recipe.prepare());
+            case EVAL -> {
+                files.model("eval.model", recipe.evaluation().model());
+                files.folder("eval.tokenizer", recipe.evaluation().tokenizer());
+                files.folder("eval.data", recipe.evaluation().data());
+            }
+            case VERIFY -> {
+                files.folder("verify.run", recipe.verification().run());
+                files.folder("verify.checkpoints", recipe.verification().checkpoints());
+            }
+            case PIPELINE -> {
+                for (int stage = 0; stage < recipe.stages().size(); stage++) {
+                    files.stage(stage + 1, missing(recipe.stages().get(stage), here));
+                }
+            }
         }
         return List.copyOf(files.missing);
+    }
+
+    private void training(RunSpec.Training run) {
+        model("model.init", run.model().init());
+        folder("model.tokenizer", run.model().tokenizer());
+        shards("data.train", run.data().train());
+        shards("data.validation", run.data().validation());
+        if (run.fork() != null) {
+            folder("fork.run", run.fork().run());
+        } else if (run.examples() != null) {
+            examples("data.train", run.examples().train());
+            examples("data.validation", run.examples().validation());
+        }
     }
 
     private void stage(int number, List<Missing> ofStage) {

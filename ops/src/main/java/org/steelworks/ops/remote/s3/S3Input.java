@@ -50,7 +50,7 @@ public record S3Input(S3Url url, Part part) {
     }
 
     /** The shards of a training run. */
-    public static List<S3Input> shards(RunSpec run, Part part) {
+    public static List<S3Input> shards(RunSpec.Training run, Part part) {
         return among(
                 Stream.concat(run.data().train().stream(), run.data().validation().stream())
                         .map(DataSpec.ShardSource::path),
@@ -58,7 +58,7 @@ public record S3Input(S3Url url, Part part) {
     }
 
     /** The example files of a run. A fork has its parent's rows instead. */
-    public static List<S3Input> examples(RunSpec run) {
+    public static List<S3Input> examples(RunSpec.Training run) {
         ExamplesSpec files = run.examples();
         return files == null || run.fork() != null
                 ? List.of()
@@ -73,7 +73,7 @@ public record S3Input(S3Url url, Part part) {
      *
      * @param encoded whether its examples are there
      */
-    public static List<S3Input> ofStart(RunSpec run, boolean encoded) {
+    public static List<S3Input> ofStart(RunSpec.Training run, boolean encoded) {
         List<S3Input> inputs =
                 new ArrayList<>(among(Stream.ofNullable(run.model().init()), Part.MODEL));
         inputs.addAll(encoded ? List.of() : examples(run));

@@ -33,7 +33,8 @@ public record AddedShards(ShardOffer offer, Addition addition) implements AutoCl
      * @param set the set that they are for: its number from 0, or its path; null where the run has only one
      * @throws InvalidShard where they cannot join, naming which and why
      */
-    public static AddedShards open(RunSpec spec, RunDataFile data, List<Path> paths, String set) throws IOException {
+    public static AddedShards open(RunSpec.Training spec, RunDataFile data, List<Path> paths, String set)
+            throws IOException {
         ShardRequest.Added added =
                 added(spec, paths.stream().map(Path::toString).toList(), set);
         ShardRequest request = RunDataState.request(new RunId("folder"), spec, Path.of(""), null);
@@ -59,7 +60,7 @@ public record AddedShards(ShardOffer offer, Addition addition) implements AutoCl
      * @param set as for {@link #open}
      * @throws InvalidShard where the run has no such set, or takes no additions
      */
-    public static ShardRequest.Added added(RunSpec spec, List<String> paths, String set) throws InvalidShard {
+    public static ShardRequest.Added added(RunSpec.Training spec, List<String> paths, String set) throws InvalidShard {
         int number = set(new SetNames(spec.data().train()), set);
         requireOrder(spec.data());
         return new ShardRequest.Added(number, paths);
@@ -72,7 +73,7 @@ public record AddedShards(ShardOffer offer, Addition addition) implements AutoCl
      * @throws InvalidShard where they cannot join, naming which and why
      */
     public static Addition addition(
-            RunSpec spec,
+            RunSpec.Training spec,
             RunDataFile data,
             ShardRequest.Added added,
             List<ListedShard> shards,
@@ -88,7 +89,7 @@ public record AddedShards(ShardOffer offer, Addition addition) implements AutoCl
         return addition;
     }
 
-    private record CheckTokenizer(RunSpec spec, List<PackedWith> packed) implements ChildTask<String> {
+    private record CheckTokenizer(RunSpec.Training spec, List<PackedWith> packed) implements ChildTask<String> {
         @Override
         public ChildTask.Kind kind() {
             return ChildTask.Kind.REQUEST;

@@ -16,7 +16,7 @@ public final class AskedWeights {
      * @param named by number or path of a set
      * @throws InvalidMixture where the run has no such sets, or no mixture that could be changed
      */
-    public static Map<Integer, Double> of(RunSpec spec, Map<String, Double> named) throws InvalidMixture {
+    public static Map<Integer, Double> of(RunSpec.Training spec, Map<String, Double> named) throws InvalidMixture {
         SetNames names = new SetNames(spec.data().train());
         if (names.sets().size() == 1) {
             throw new InvalidMixture("the run has one shard set, " + names.listed()

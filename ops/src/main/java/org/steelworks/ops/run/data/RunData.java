@@ -42,7 +42,7 @@ public final class RunData implements AutoCloseable {
      * @param dir folder of the run; may not exist yet
      * @throws IOException naming file, cause and remedy where a shard or index cannot be used
      */
-    public static RunData open(RunSpec spec, Path dir) throws IOException {
+    public static RunData open(RunSpec.Training spec, Path dir) throws IOException {
         DataRecord known = RunDataFile.read(dir);
         RunShards shards = shards(spec, dir, known);
         try {
@@ -56,14 +56,14 @@ public final class RunData implements AutoCloseable {
         }
     }
 
-    private static RunShards shards(RunSpec spec, Path dir, DataRecord known) throws IOException {
+    private static RunShards shards(RunSpec.Training spec, Path dir, DataRecord known) throws IOException {
         return RunShards.open(
                 RunDataState.request(new RunId("folder"), spec, dir, known),
                 ShardCopies.NONE.with(FetchInputs.shards(ChildTasks.IN_PROCESS)));
     }
 
     /** The {@link #recipeDigest} alone, which needs neither the tokenizer nor the digest of an adapter's base. */
-    public static String recipeDigestOf(RunSpec spec, Path dir) throws IOException {
+    public static String recipeDigestOf(RunSpec.Training spec, Path dir) throws IOException {
         DataRecord known = RunDataFile.read(dir);
         try (RunShards shards = shards(spec, dir, known)) {
             return RunDataState.digest(spec, RunDataState.record(spec, dir, known, shards.listing()), shards.listing());

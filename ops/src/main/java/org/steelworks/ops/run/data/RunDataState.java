@@ -38,7 +38,7 @@ import org.steelworks.ops.run.files.ShardTrust;
  * and what of them the recipe's digest needs. Any thread.
  */
 public final class RunDataState {
-    private final RunSpec spec;
+    private final RunSpec.Training spec;
     private final RunDataFile record;
     private final FeedPlan feed;
     private final ShardListing listing;
@@ -53,7 +53,7 @@ public final class RunDataState {
      */
     public record Digests(String recipe, String tokenizer, BaseModel base) {}
 
-    private RunDataState(RunSpec spec, RunDataFile record, ShardListing listing, Digests digests) {
+    private RunDataState(RunSpec.Training spec, RunDataFile record, ShardListing listing, Digests digests) {
         this.spec = spec;
         this.record = record;
         this.feed = plan(spec);
@@ -70,7 +70,8 @@ public final class RunDataState {
      * @param dir folder of the run
      * @param known its record, or null for a new run
      */
-    public static ShardRequest request(RunId run, RunSpec spec, Path dir, DataRecord known) throws InvalidShard {
+    public static ShardRequest request(RunId run, RunSpec.Training spec, Path dir, DataRecord known)
+            throws InvalidShard {
         Path file = dir.resolve(RunDataFile.FILE);
         if (known != null && known.first().size() != spec.data().train().size()) {
             throw new InvalidShard("data.train names " + spec.data().train().size() + " shard sets, but " + file
@@ -105,20 +106,20 @@ public final class RunDataState {
     }
 
     /** Numbers of a sample; those of fine-tuning have marks besides ids. */
-    private static int sampleLength(RunSpec spec) {
+    private static int sampleLength(RunSpec.Training spec) {
         return spec.objective() == null
                 ? spec.data().blockLength()
                 : spec.objective().sampleLength();
     }
 
-    private static FeedPlan plan(RunSpec spec) {
+    private static FeedPlan plan(RunSpec.Training spec) {
         return new FeedPlan(
                 spec.train().globalBatch(),
                 spec.train().microBatch(),
                 spec.train().accumulate());
     }
 
-    private static ShardRequest.Validation validation(RunSpec spec) {
+    private static ShardRequest.Validation validation(RunSpec.Training spec) {
         List<DataSpec.ShardSource> sets = spec.data().validation();
         int most = spec.train().validateEvery() > 0 ? spec.train().validateBatches() : 0;
         return sets.isEmpty()
@@ -134,7 +135,8 @@ public final class RunDataState {
      * @param listing what a node found for the {@link #request}
      * @throws IOException where the shards do not fit the recipe, naming what and why
      */
-    public static RunDataState of(RunSpec spec, Path dir, DataRecord known, ShardListing listing) throws IOException {
+    public static RunDataState of(RunSpec.Training spec, Path dir, DataRecord known, ShardListing listing)
+            throws IOException {
         String tokenizerDigest = TokenizerFit.check(spec, listing.packed());
         RunDataFile record = record(spec, dir, known, listing);
         String recipeDigest = digest(spec, record, listing);
@@ -146,7 +148,8 @@ public final class RunDataState {
     }
 
     /** The same with digests that another process has computed. It reads neither the model nor the tokenizer. */
-    public static RunDataState of(RunSpec spec, Path dir, DataRecord known, ShardListing listing, Digests digests)
+    public static RunDataState of(
+            RunSpec.Training spec, Path dir, DataRecord known, ShardListing listing, Digests digests)
             throws IOException {
         return new RunDataState(spec, record(spec, dir, known, listing), listing, digests);
     }
@@ -155,13 +158,14 @@ public final class RunDataState {
         return digests;
     }
 
-    static RunDataFile record(RunSpec spec, Path dir, DataRecord known, ShardListing listing) throws IOException {
+    static RunDataFile record(RunSpec.Training spec, Path dir, DataRecord known, ShardListing listing)
+            throws IOException {
         DataRecord record = known == null ? new DataRecord(listing.sets(), List.of()) : known;
         return RunDataFile.of(dir, weights(spec), spec.train().globalBatch(), record);
     }
 
     /** Weights of the sets that the run began with. */
-    public static List<Double> weights(RunSpec spec) {
+    public static List<Double> weights(RunSpec.Training spec) {
         return spec.data().train().stream().map(DataSpec.ShardSource::weight).toList();
     }
 
@@ -252,7 +256,7 @@ public final class RunDataState {
                 digests.base());
     }
 
-    static String digest(RunSpec spec, RunDataFile record, ShardListing listing) throws IOException {
+    static String digest(RunSpec.Training spec, RunDataFile record, ShardListing listing) throws IOException {
         DataLedger first = record.firstLedger();
         Map<String, String> contents = new TreeMap<>();
         List<DataSpec.ShardSource> train = spec.data().train();

@@ -133,7 +133,7 @@ public final class StoppedRunData {
     }
 
     private static Addition add(Recipe recipe, Path dir, List<Path> paths, String set) throws IOException {
-        RunSpec spec = training(recipe, dir);
+        RunSpec.Training spec = training(recipe, dir);
         RunDataFile data = known(recipe, dir);
         try (AddedShards added = AddedShards.open(spec, data, paths, set)) {
             data.addToStopped(added.addition());
@@ -162,13 +162,13 @@ public final class StoppedRunData {
         }
     }
 
-    private static RunSpec training(Recipe recipe, Path dir) throws IOException {
+    private static RunSpec.Training training(Recipe recipe, Path dir) throws IOException {
         requireGrowing(recipe.spec(), dir.toString());
-        return recipe.spec();
+        return recipe.training();
     }
 
     private static RunDataFile known(Recipe recipe, Path dir) throws IOException {
-        RunSpec spec = recipe.spec();
+        RunSpec.Training spec = recipe.training();
         DataRecord record = RunDataFile.read(dir);
         if (record != null) {
             return RunDataFile.of(dir, RunDataState.weights(spec), spec.train().globalBatch(), record);

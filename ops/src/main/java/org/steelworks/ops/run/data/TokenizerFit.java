@@ -23,7 +23,7 @@ final class TokenizerFit {
      * @return digest of the recipe's tokenizer, or null where it names none
      * @throws InvalidShard naming the two that do not fit
      */
-    static String check(RunSpec spec, List<PackedWith> packed) throws IOException {
+    static String check(RunSpec.Training spec, List<PackedWith> packed) throws IOException {
         int vocabulary = spec.model().spec().vocabSize();
         String config = "model.config " + spec.model().config() + " has vocab_size " + vocabulary;
         for (PackedWith set : packed) {

@@ -49,6 +49,7 @@ import org.steelworks.core.reward.AnsweredPrompt;
 import org.steelworks.core.run.RunPorts;
 import org.steelworks.core.run.machine.Doubt;
 import org.steelworks.core.run.machine.RunNotice;
+import org.steelworks.core.spec.RunKind;
 import org.steelworks.data.growth.Addition;
 import org.steelworks.data.growth.MixtureChange;
 
@@ -356,7 +357,7 @@ public final class RunFiles implements RunPorts {
 
     @Override
     public void recordValidation(long step, double loss) {
-        boolean rewards = folder.objective() != null && folder.objective().grpo() != null;
+        boolean rewards = folder.objective() != null && folder.objective().kind() == RunKind.GRPO;
         Reason result = rewards
                 ? ReasonCode.VALIDATION_REWARD.of(String.format(Locale.ROOT, "%.3f", loss))
                 : ReasonCode.VALIDATION_LOSS.of(String.format(Locale.ROOT, "%.4f", loss));

@@ -54,7 +54,7 @@ public record RunFolder(
     public record Retention(int newest, long every, long forkStep) {
 
         /** That of a recipe. */
-        public static Retention of(RunSpec spec) {
+        public static Retention of(RunSpec.Training spec) {
             return new Retention(
                     spec.checkpoint().keep(),
                     spec.checkpoint().keepEvery(),

@@ -14,6 +14,7 @@ import org.steelworks.core.protocol.RunSetup;
 import org.steelworks.core.reward.RewardFailed;
 import org.steelworks.core.reward.RewardFunction;
 import org.steelworks.core.spec.ObjectiveSpec;
+import org.steelworks.core.spec.RunKind;
 import org.steelworks.eval.inference.TrainedPrompt;
 import org.steelworks.eval.task.answer.Found;
 import org.steelworks.eval.task.reward.AnswerKey;
@@ -48,7 +49,7 @@ public final class AnswerJudge implements RewardFunction {
 
     /** That of a run; null where its model writes no answers. */
     public static AnswerJudge of(RunSetup setup) {
-        return setup.objective() == null || setup.objective().grpo() == null
+        return setup.objective() == null || setup.objective().kind() != RunKind.GRPO
                 ? null
                 : new AnswerJudge(setup.objective().grpo(), Path.of(setup.init()));
     }

@@ -15,7 +15,7 @@ public final class ExampleCount {
      * The run with the steps that follow from its passes if every row of its files is an example; as it is where the recipe gives the
      * steps, and where a file is missing.
      */
-    public static RunSpec counted(RunSpec spec) throws IOException {
+    public static RunSpec.Training counted(RunSpec.Training spec) throws IOException {
         if (!spec.kind().tunes() || spec.examples().epochs() == 0) {
             return spec;
         }
@@ -26,7 +26,7 @@ public final class ExampleCount {
         }
     }
 
-    private static long steps(RunSpec spec, long rows) {
+    private static long steps(RunSpec.Training spec, long rows) {
         return TuningRun.steps(
                 spec.train(),
                 spec.examples(),
@@ -37,7 +37,7 @@ public final class ExampleCount {
      * The steps of a training run if every row of its files is an example, where they are fewer than a limit. Reads no more rows
      * than that takes.
      */
-    public static OptionalLong stepsBelow(RunSpec spec, long limit) throws IOException {
+    public static OptionalLong stepsBelow(RunSpec.Training spec, long limit) throws IOException {
         long steps = spec.train().steps();
         ExamplesSpec examples = spec.examples();
         if (examples != null && examples.epochs() > 0) {

@@ -24,7 +24,7 @@ final class LostRows {
     private LostRows() {}
 
     /** Encodes the rows of a run. Where that fails for a run that has begun, what was left of its rows stays. */
-    static void guard(RunSpec spec, Path dir, Encoding encoding) throws IOException {
+    static void guard(RunSpec.Training spec, Path dir, Encoding encoding) throws IOException {
         String digest = FolderRecipe.digest(dir);
         if (digest == null || FolderRecipe.steps(dir) == 0) {
             encoding.run();
@@ -53,7 +53,7 @@ final class LostRows {
         Disk.delete(remains);
     }
 
-    private static boolean hasDigest(RunSpec spec, Path dir, String digest) throws IOException {
+    private static boolean hasDigest(RunSpec.Training spec, Path dir, String digest) throws IOException {
         try {
             return digest.equals(RunData.recipeDigestOf(TuningRun.read(spec, dir), dir));
         } catch (InvalidShard changed) {

@@ -77,7 +77,7 @@ public final class ReferencePass {
     }
 
     /** @param scored null before the GPU nodes have scored the pairs */
-    RowsReport write(RunSpec spec, Path model, Scored scored, Path out) throws IOException {
+    RowsReport write(RunSpec.Training spec, Path model, Scored scored, Path out) throws IOException {
         if (scored != null) {
             return writeScored(scored, out);
         }

@@ -28,7 +28,7 @@ import org.steelworks.gpu.tensor.Placement;
 public final class ReferenceScorer implements RowScorer, AutoCloseable {
     /** How the run's workers compute, so that the reference rounds as the policy will. */
     public record Settings(TrainSpec.Device device, TrainSpec.Precision precision, int threads) {
-        public static Settings of(RunSpec run) {
+        public static Settings of(RunSpec.Training run) {
             return new Settings(
                     run.train().device(), run.train().precision(), run.cluster().threadsPerWorker());
         }

@@ -15,7 +15,7 @@ import org.steelworks.eval.task.reward.RewardRule;
 record RewardKeys(String name, RewardRule rule) implements AnswerKeyRule {
     /** The rule for a run's reward; a program of the user's knows itself what it reads. */
     static AnswerKeyRule of(ObjectiveSpec objective) {
-        return of(objective.grpo());
+        return objective.method() instanceof ObjectiveSpec.Grpo grpo ? of(grpo) : AnswerKeyRule.NONE;
     }
 
     /** @param grpo null for other kinds of run */

@@ -37,8 +37,8 @@ public record SubmittedExamples(Recipe recipe) implements ChildTask<List<JsonNod
         List<Recipe> stages = recipe.stages().isEmpty() ? List.of(recipe) : recipe.stages();
         List<JsonNode> reports = new ArrayList<>();
         for (int i = 0; i < stages.size(); i++) {
-            RunSpec run = stages.get(i).spec();
-            if (run.kind().tunes()
+            if (stages.get(i).spec() instanceof RunSpec.Training run
+                    && run.kind().tunes()
                     && run.fork() == null
                     && S3Input.examples(run).isEmpty()) {
                 ObjectNode report = json(ExampleSurvey.of(

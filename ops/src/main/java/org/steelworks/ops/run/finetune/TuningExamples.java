@@ -10,11 +10,11 @@ public final class TuningExamples {
     private TuningExamples() {}
 
     /** What a recipe asks for, with the tokenizer that it names or that lies with its model. */
-    public static RowsRequest request(RunSpec spec) throws IOException {
+    public static RowsRequest request(RunSpec.Training spec) throws IOException {
         return request(spec, StartingModel.of(spec.model()));
     }
 
-    static RowsRequest request(RunSpec spec, StartingModel start) {
+    static RowsRequest request(RunSpec.Training spec, StartingModel start) {
         return new RowsRequest(
                 spec.examples(),
                 spec.objective(),

@@ -18,7 +18,7 @@ public final class TuningPasses {
     private TuningPasses() {}
 
     /** Before the rows are made. Empty where the files cannot be read here. Blocks on the disk. */
-    public static SourcePasses estimated(RunSpec run, Workload workload) {
+    public static SourcePasses estimated(RunSpec.Training run, Workload workload) {
         if (!workload.samples().isEmpty()) {
             return of(run, workload.samples());
         }
@@ -42,7 +42,7 @@ public final class TuningPasses {
     }
 
     /** @param samples of each file, or one number for files that were written as one set */
-    static SourcePasses of(RunSpec run, List<Long> samples) {
+    static SourcePasses of(RunSpec.Training run, List<Long> samples) {
         List<Source> files = run.examples().train();
         long total = samples.stream().mapToLong(Long::longValue).sum();
         List<SourcePasses.Source> sources = new ArrayList<>();

@@ -20,6 +20,7 @@ import org.steelworks.core.recipe.KeptInputs;
 import org.steelworks.core.spec.DataSpec;
 import org.steelworks.core.spec.DataSpec.ShardSource;
 import org.steelworks.core.spec.ExamplesSpec;
+import org.steelworks.core.spec.RunKind;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.data.finetune.example.ExampleCounts;
@@ -72,7 +73,7 @@ public final class TuningRun {
      * @param dir folder of the run
      * @throws IOException that says which example, file or model cannot be used and what to do
      */
-    public static RunSpec prepared(RunSpec spec, Path dir) throws IOException {
+    public static RunSpec.Training prepared(RunSpec.Training spec, Path dir) throws IOException {
         return prepared(spec, dir, RowsProgress.NONE, null);
     }
 
@@ -81,11 +82,9 @@ public final class TuningRun {
      *
      * @param scored the answer to an earlier {@link ReferencePass.ScoresMissing}, or null
      */
-    public static RunSpec prepared(RunSpec spec, Path dir, RowsProgress progress, ReferencePass.Scored scored)
-            throws IOException {
-        if (!spec.kind().trains()) {
-            return spec;
-        }
+    public static RunSpec.Training prepared(
+            RunSpec.Training spec, Path dir, RowsProgress progress, ReferencePass.Scored scored) throws IOException {
+
         if (!spec.kind().tunes()) {
             TuningStart.ofPretraining(spec.model(), dir);
         } else if (!isMade(dir)) {
@@ -96,15 +95,15 @@ public final class TuningRun {
     }
 
     /** The run as it was prepared before. */
-    public static RunSpec read(RunSpec spec, Path dir) throws IOException {
+    public static RunSpec.Training read(RunSpec.Training spec, Path dir) throws IOException {
         if (!spec.kind().tunes()) {
-            return spec.kind().trains() ? TuningStart.asPrepared(spec, dir) : spec;
+            return TuningStart.asPrepared(spec, dir);
         }
         return with(spec, dir.resolve(FOLDER), made(dir));
     }
 
     /** The arithmetic of a prepared run's first chapter. Its fingerprint says the same, but is stored only with a checkpoint. */
-    public static Arithmetic firstArithmetic(RunSpec spec, Path dir) throws IOException {
+    public static Arithmetic firstArithmetic(RunSpec.Training spec, Path dir) throws IOException {
         return Objects.requireNonNullElse(spec.kind().tunes() ? made(dir).arithmetic() : null, Arithmetic.V1);
     }
 
@@ -150,12 +149,12 @@ public final class TuningRun {
     }
 
     /** How often a prepared run reads each of its files. */
-    public static SourcePasses passes(RunSpec spec, Path dir) throws IOException {
+    public static SourcePasses passes(RunSpec.Training spec, Path dir) throws IOException {
         return TuningPasses.of(spec, samples(dir));
     }
 
     /** What a prepared run is made of: a line of counts, then lines about its files and fields; empty for other kinds of run. */
-    public static String examples(RunSpec spec, Path dir) throws IOException {
+    public static String examples(RunSpec.Training spec, Path dir) throws IOException {
         if (!spec.kind().tunes()) {
             return "";
         }
@@ -171,7 +170,7 @@ public final class TuningRun {
     }
 
     /** Packing and examples that are left out may make a run shorter than its warm-up, which its files did not show. */
-    private static String lateWarning(RunSpec spec) throws IOException {
+    private static String lateWarning(RunSpec.Training spec) throws IOException {
         Optional<SettingsRule.Warning> found =
                 SettingsRule.warmup(spec.train(), spec.train().steps());
         if (found.isEmpty()
@@ -186,7 +185,8 @@ public final class TuningRun {
         return "warning: " + warning.key() + ": " + warning.what() + ". " + warning.hint();
     }
 
-    private static void make(RunSpec spec, Path dir, Path folder, RowsProgress progress, ReferencePass.Scored scored)
+    private static void make(
+            RunSpec.Training spec, Path dir, Path folder, RowsProgress progress, ReferencePass.Scored scored)
             throws IOException {
         DirectoryStore store = new DirectoryStore(dir);
         store.delete(FOLDER);
@@ -198,7 +198,7 @@ public final class TuningRun {
         ExampleRows.checkTemplate(request);
         TrainedPrompt prompt = new TrainedPrompt(request.template(), model.generation());
         prompt.write(dir);
-        Path start = TuningStart.weights(model, dir, spec.objective().grpo() == null ? null : prompt);
+        Path start = TuningStart.weights(model, dir, spec.objective().kind() != RunKind.GRPO ? null : prompt);
         RowsReport rows;
         if (keepsReference(spec)) {
             String named = spec.objective().dpo().reference();
@@ -213,18 +213,19 @@ public final class TuningRun {
             rows = ExampleRows.write(
                     request, spec.data().order(), folder, (tokens, count) -> new double[count], progress);
         }
-        List<Integer> ends = spec.objective().grpo() == null ? List.of() : AnswerJudge.listedEnds(prompt, start);
+        List<Integer> ends =
+                spec.objective().kind() != RunKind.GRPO ? List.of() : AnswerJudge.listedEnds(prompt, start);
         write(dir, new Made(start.toString(), tokenizer.toString(), rows, Arithmetic.NEWEST, ends));
         Disk.delete(dir.resolve(REFERENCE_STEP));
         Disk.delete(dir.resolve(ReferencePass.FOLDER));
     }
 
     /** Whether a DPO run scores its reference model while it encodes its examples. */
-    public static boolean keepsReference(RunSpec spec) {
-        return spec.objective().dpo() != null && spec.objective().dpo().keepReference();
+    public static boolean keepsReference(RunSpec.Training spec) {
+        return spec.objective().kind() == RunKind.DPO && spec.objective().dpo().keepReference();
     }
 
-    private static RunSpec with(RunSpec spec, Path folder, Made made) {
+    private static RunSpec.Training with(RunSpec.Training spec, Path folder, Made made) {
         DataSpec data = new DataSpec(
                 sources(folder, made.rows().train()),
                 sources(folder, made.rows().validation()),
@@ -245,7 +246,7 @@ public final class TuningRun {
     }
 
     /** The recorded folder of a hub model moves with the cache, such as to another control node. */
-    private static String here(String recorded, RunSpec spec) {
+    private static String here(String recorded, RunSpec.Training spec) {
         Optional<HubName> name = HubName.ofSnapshot(Path.of(recorded));
         return Stream.of(spec.model().init(), spec.model().tokenizer())
                 .filter(now -> now != null && name.isPresent() && name.equals(HubName.ofSnapshot(Path.of(now))))

@@ -76,7 +76,7 @@ public final class TuningStart {
     }
 
     /** The pretraining run with its copy, if it has one. */
-    static RunSpec asPrepared(RunSpec spec, Path run) {
+    static RunSpec.Training asPrepared(RunSpec.Training spec, Path run) {
         String init = spec.model().init();
         // a run that is resumed with another model folder reads that folder, so that the recipe digest can refuse it
         boolean other =
@@ -95,7 +95,7 @@ public final class TuningStart {
     }
 
     /** Gives a run of an earlier release the copy that it lacks, if the original is still what the run began with. */
-    static void complete(RunSpec prepared, Path run) throws IOException {
+    static void complete(RunSpec.Training prepared, Path run) throws IOException {
         Path init = prepared.model().init() == null
                 ? null
                 : Path.of(prepared.model().init());

@@ -25,13 +25,13 @@ import org.steelworks.text.tokens.Tokenizer;
  */
 public record UntrainedEnd(String token, String evidence, boolean plainWorks) {
     /** Checks the starting model of a fine-tuning recipe, with or without LoRA. */
-    public static Optional<UntrainedEnd> of(RunSpec run) throws IOException {
+    public static Optional<UntrainedEnd> of(RunSpec.Training run) throws IOException {
         RowsRequest request = TuningExamples.request(run);
         return of(run, new TrainedPrompt(request.template(), null), request.tokenizer());
     }
 
     /** The warning for a recipe that has not started; empty also if its weights are not on this machine. */
-    public static Optional<SettingsRule.Warning> warning(RunSpec run) {
+    public static Optional<SettingsRule.Warning> warning(RunSpec.Training run) {
         try {
             return usesLora(run) && run.model().init() != null ? of(run).map(UntrainedEnd::warning) : Optional.empty();
         } catch (IOException | FormatException e) {
@@ -41,7 +41,7 @@ public record UntrainedEnd(String token, String evidence, boolean plainWorks) {
     }
 
     /** The warning for a run that was just prepared in {@code dir}. */
-    static Optional<SettingsRule.Warning> warning(RunSpec run, Path dir) throws IOException {
+    static Optional<SettingsRule.Warning> warning(RunSpec.Training run, Path dir) throws IOException {
         Path tokenizer = dir.resolve(RunTokenizer.FOLDER);
         Optional<TrainedPrompt> prompt = usesLora(run) ? TrainedPrompt.insideRun(tokenizer) : Optional.empty();
         return prompt.isEmpty()
@@ -62,11 +62,12 @@ public record UntrainedEnd(String token, String evidence, boolean plainWorks) {
                         + ", or set lora.rank to 0 to train all weights.");
     }
 
-    private static boolean usesLora(RunSpec run) {
+    private static boolean usesLora(RunSpec.Training run) {
         return run.kind().tunes() && run.model().spec().hasLora();
     }
 
-    private static Optional<UntrainedEnd> of(RunSpec run, TrainedPrompt prompt, Path tokenizer) throws IOException {
+    private static Optional<UntrainedEnd> of(RunSpec.Training run, TrainedPrompt prompt, Path tokenizer)
+            throws IOException {
         try (ModelFolder model =
                         ModelFolder.open(StepName.folderOf(Path.of(run.model().init())));
                 Tokenizer words = Tokenizer.open(tokenizer)) {

@@ -3,6 +3,7 @@ package org.steelworks.ops.run.finetune;
 import java.io.IOException;
 import java.util.List;
 import org.steelworks.core.spec.ObjectiveSpec;
+import org.steelworks.core.spec.RunKind;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.data.finetune.example.RowLengths;
@@ -31,14 +32,13 @@ public record Workload(
     private static final double PADDING = 3.5;
 
     /** Every row has {@code data.sequence_length} positions, as in pretraining. */
-    public static Workload full(RunSpec run) {
+    public static Workload full(RunSpec.Training run) {
         int length = run.data().sequenceLength();
         boolean validates = !run.data().validation().isEmpty()
                 || (run.kind().tunes()
                         && (run.examples().validationShare() > 0
                                 || !run.examples().validation().isEmpty()));
-        ObjectiveSpec.Grpo grpo =
-                run.objective() == null ? null : run.objective().grpo();
+        ObjectiveSpec.Grpo grpo = run.kind() == RunKind.GRPO ? run.objective().grpo() : null;
         double answers = grpo == null ? 0 : (double) grpo.completions() * grpo.newTokens();
         return new Workload(
                 run.train().steps(),
@@ -54,8 +54,8 @@ public record Workload(
      * From a sample of the examples of an SFT or DPO run. Other runs, and those whose examples cannot be read, get {@link #full}.
      * Blocks on the disk.
      */
-    public static Workload of(RunSpec run) {
-        if (!run.kind().tunes() || run.objective().grpo() != null) {
+    public static Workload of(RunSpec.Training run) {
+        if (!run.kind().tunes() || run.objective().kind() == RunKind.GRPO) {
             return full(run);
         }
         try {
@@ -67,7 +67,7 @@ public record Workload(
         }
     }
 
-    private static Workload of(RunSpec run, RowLengths rows, RowLengths validation) {
+    private static Workload of(RunSpec.Training run, RowLengths rows, RowLengths validation) {
         TrainSpec train = run.train();
         long steps = run.data().train().isEmpty()
                 ? TuningRun.steps(
@@ -85,20 +85,20 @@ public record Workload(
                 padded(run, rows.longestOf(meetsAll ? Double.POSITIVE_INFINITY : draws)),
                 padded(run, validation.longestOf(train.microBatch())),
                 (int) Math.min(train.validateBatches(), (validationRows + train.microBatch() - 1) / train.microBatch()),
-                run.objective().dpo() == null
+                run.objective().kind() != RunKind.DPO
                         ? PacePlan.Computed.ALL
                         : shared(run, length, rows.meanPrompt(), rows.meanAnswers()),
                 rows.sourceRows());
     }
 
     /** For a group or pair with so many tokens in its prompt, and in all of its answers. */
-    private static PacePlan.Computed shared(RunSpec run, int length, double prompt, double answers) {
+    private static PacePlan.Computed shared(RunSpec.Training run, int length, double prompt, double answers) {
         double padded = (double) run.objective().rows() * length;
         boolean shares = !run.model().spec().feedForward().mixesPositions();
         return new PacePlan.Computed(shares ? (prompt + answers) / padded : 1, answers / padded);
     }
 
-    private static int padded(RunSpec run, double length) {
+    private static int padded(RunSpec.Training run, double length) {
         return (int) Math.min(run.data().sequenceLength(), Math.round(length + PADDING));
     }
 }

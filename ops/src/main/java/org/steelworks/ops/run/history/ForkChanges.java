@@ -34,10 +34,11 @@ final class ForkChanges {
      * @throws IllegalArgumentException with the cause and the nearest thing that is possible
      */
     static Fork of(RecordedRun parent, Recipe recipe) throws IOException {
-        ForkSpec fork = recipe.spec().fork();
+        ForkSpec fork = recipe.training().fork();
         parent.requireStep(fork.step(), 0);
         requireOwnMirror(
-                parent.spec().checkpoint().mirror(), recipe.spec().checkpoint().mirror());
+                parent.spec().checkpoint().mirror(),
+                recipe.training().checkpoint().mirror());
         Recipe before = parent.recipeOf(fork.step());
         Map<String, String> old = Setting.texts(before.settings());
         List<Fork.Change> changes = new ArrayList<>();
@@ -66,7 +67,7 @@ final class ForkChanges {
                     + " and has nothing to train after step " + fork.step() + ": set train.steps above " + fork.step()
                     + ", give a cooldown, or fork at an earlier step");
         }
-        requireSkippable(train, before.spec().train(), fork.step());
+        requireSkippable(train, before.training().train(), fork.step());
         if (!fork.weights().isEmpty()) {
             data(parent, fork);
             changes.add(new Fork.Change(
@@ -79,7 +80,7 @@ final class ForkChanges {
 
     /** Why a fork will differ from its parent although nobody asked for that, a sentence each. */
     static List<String> warnings(RecordedRun parent, Recipe recipe) throws IOException {
-        long step = recipe.spec().fork().step();
+        long step = recipe.training().fork().step();
         Map<String, String> then = Setting.texts(parent.recipeOf(step + 1).settings());
         Map<String, String> newest = Setting.texts(parent.recipe().settings());
         List<String> warnings = new ArrayList<>();
@@ -127,7 +128,7 @@ final class ForkChanges {
 
     /** The fork's {@code data.json}. */
     static DataRecord data(RecordedRun parent, ForkSpec fork) throws IOException {
-        RunSpec spec = parent.spec();
+        RunSpec.Training spec = parent.spec();
         Map<String, Double> named = new HashMap<>();
         fork.weights().forEach(weight -> named.put(Integer.toString(named.size()), weight));
         if (!named.isEmpty()) {

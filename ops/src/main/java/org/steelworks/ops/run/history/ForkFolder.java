@@ -60,9 +60,9 @@ final class ForkFolder {
     ForkFolder(RecordedRun parent, Recipe recipe, Path dir) {
         this.parent = parent;
         this.recipe = recipe;
-        this.fork = recipe.spec().fork();
+        this.fork = recipe.training().fork();
         this.dir = dir;
-        this.checkpoints = RunFolder.checkpoints(dir, recipe.spec().checkpoint());
+        this.checkpoints = RunFolder.checkpoints(dir, recipe.training().checkpoint());
     }
 
     /** @param local whether the workers will be on this machine */

@@ -90,7 +90,7 @@ public record ForkRequest(long step, List<String> sets, List<Long> skip, long co
         sets.stream().filter(set -> !isMixture(set)).forEach(options::add);
         if (!skip.isEmpty()) {
             SortedSet<Long> all =
-                    new TreeSet<>(parent.read(options).spec().train().skipSamples());
+                    new TreeSet<>(parent.read(options).training().train().skipSamples());
             all.addAll(skip);
             options.add("train.skip_samples=" + all);
         }
@@ -181,8 +181,8 @@ public record ForkRequest(long step, List<String> sets, List<Long> skip, long co
 
     /** A whole {@code data.train}, which may differ from the parent's in its weights only. */
     private static List<Double> listed(RecordedRun parent, String set) throws IOException {
-        List<DataSpec.ShardSource> own = sources(parent.recipe().spec());
-        RunSpec changed = parent.read(List.of(set)).spec();
+        List<DataSpec.ShardSource> own = sources(parent.recipe().training());
+        RunSpec.Training changed = parent.read(List.of(set)).training();
         List<DataSpec.ShardSource> asked = sources(changed);
         if (!asked.stream()
                 .map(DataSpec.ShardSource::path)
@@ -200,7 +200,7 @@ public record ForkRequest(long step, List<String> sets, List<Long> skip, long co
         return asked.stream().map(DataSpec.ShardSource::weight).toList();
     }
 
-    private static List<DataSpec.ShardSource> sources(RunSpec spec) {
+    private static List<DataSpec.ShardSource> sources(RunSpec.Training spec) {
         return spec.examples() == null
                 ? spec.data().train()
                 : spec.examples().train().stream()

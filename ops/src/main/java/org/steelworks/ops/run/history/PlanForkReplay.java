@@ -21,7 +21,8 @@ import org.steelworks.ops.run.replay.StepReplay;
  * @param digest of the fork's recipe
  * @param newChapter whether the workers may compute other bits than the parent's. This task then replays the steps itself
  */
-public record PlanForkReplay(JobId job, RunSpec spec, Path dir, String digest, boolean confined, boolean newChapter)
+public record PlanForkReplay(
+        JobId job, RunSpec.Training spec, Path dir, String digest, boolean confined, boolean newChapter)
         implements ChildTask<List<ReplayStage>> {
     /** Whether the run is a fork that lacks the state which it starts from. Blocks on the disk. */
     public boolean isNeeded() throws IOException {

@@ -57,7 +57,7 @@ public final class RunOrigin {
         if (KeptInputs.hasBegun(dir)) {
             return;
         }
-        RunSpec spec = recipe.spec();
+        RunSpec.Training spec = recipe.training();
         if (spec.fork() != null) {
             try (RecordedRun parent = RecordedRun.open(Path.of(spec.fork().run()), null, confined)) {
                 new ForkFolder(parent, recipe, dir).make(local, listener);

@@ -20,6 +20,7 @@ import org.steelworks.core.ledger.DataLedger;
 import org.steelworks.core.ledger.StepRecord;
 import org.steelworks.core.spec.DataSpec;
 import org.steelworks.core.spec.ObjectiveSpec;
+import org.steelworks.core.spec.RunKind;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.data.growth.DataRecord;
 import org.steelworks.data.order.SampleOrder;
@@ -36,7 +37,7 @@ import org.steelworks.text.tokens.Tokenizer;
 public final class StepSamples implements AutoCloseable {
 
     private final RecordedRun run;
-    private final RunSpec spec;
+    private final RunSpec.Training spec;
     private final SampleFinder finder;
     private final S3Copies copies = new S3Copies(S3Progress.NONE);
     /** Null where the run has none. */
@@ -104,14 +105,14 @@ public final class StepSamples implements AutoCloseable {
     /** In fine-tuning rows, the tokens that count in the loss are between « and ». */
     public Sample sample(long number) throws IOException {
         SampleFinder.Found found = finder.find(number);
-        boolean rows = spec.objective() != null && spec.objective().grpo() == null;
+        boolean rows = spec.objective() != null && spec.objective().kind() != RunKind.GRPO;
         return new Sample(
                 number,
                 found.shard(),
                 found.block(),
                 found.sources(),
                 run.recipeOf(number / spec.train().globalBatch() + 1)
-                        .spec()
+                        .training()
                         .train()
                         .skips(number),
                 text(found.numbers(), i -> rows && MarkedToken.isLearnt(found.numbers()[i]), "«", "»"));
@@ -124,10 +125,10 @@ public final class StepSamples implements AutoCloseable {
 
     private String text(int[] sample, IntPredicate marked, String open, String close) {
         ObjectiveSpec objective = spec.objective();
-        if (objective != null && objective.grpo() != null) {
+        if (objective != null && objective.kind() == RunKind.GRPO) {
             return decode(PromptSample.prompt(sample));
         }
-        if (objective == null || objective.dpo() == null) {
+        if (objective == null || objective.kind() != RunKind.DPO) {
             return row(sample, 0, sample.length, marked, open, close);
         }
         int width = PairSample.rows(sample, 1).length / 2;

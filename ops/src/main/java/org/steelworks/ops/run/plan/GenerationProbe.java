@@ -54,7 +54,7 @@ final class GenerationProbe {
     private GenerationProbe() {}
 
     /** Seconds for all answers to one prompt where none ends early; takes a few seconds itself. */
-    static double measure(RunSpec run, Shape shape) {
+    static double measure(RunSpec.Training run, Shape shape) {
         try (DeviceThread device = DeviceThread.start(
                 Placement.of(run.train().device()),
                 new DeviceSettings(run.cluster().threadsPerWorker(), 1))) {
@@ -75,7 +75,7 @@ final class GenerationProbe {
     }
 
     /** Of one more token of each answer, half way through an answer. */
-    private static double token(KernelLibrary library, RunSpec run, int layers, int vocab) throws IOException {
+    private static double token(KernelLibrary library, RunSpec.Training run, int layers, int vocab) throws IOException {
         ParameterTable table = ParameterTable.of(run.model().spec().base().withSize(layers, vocab));
         boolean cuda = run.train().device() == TrainSpec.Device.CUDA;
         FlatVectors initial =

@@ -49,17 +49,17 @@ public record Layout(int workers, int machines, boolean lab) {
     }
 
     /** Holders of each bucket. */
-    public int replicas(RunSpec run) {
+    public int replicas(RunSpec.Training run) {
         return Math.min(run.cluster().replicas(), activeWorkers(run));
     }
 
     /** A worker without a leaf stays idle. */
-    int activeWorkers(RunSpec run) {
+    int activeWorkers(RunSpec.Training run) {
         return (int) Math.min(workers, run.train().leaves());
     }
 
     /** What a step sends between the machines. */
-    public TrafficPlan traffic(RunSpec run) {
+    public TrafficPlan traffic(RunSpec.Training run) {
         int active = activeWorkers(run);
         return TrafficPlan.of(
                 ParameterTable.of(run.model().spec()),

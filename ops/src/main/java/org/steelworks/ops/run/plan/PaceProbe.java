@@ -14,6 +14,7 @@ import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.protocol.RunSetup;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.ObjectiveSpec;
+import org.steelworks.core.spec.RunKind;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.core.tensor.BufferSource;
@@ -45,7 +46,7 @@ public final class PaceProbe {
 
     private static final long SEED = 1;
 
-    private final RunSpec run;
+    private final RunSpec.Training run;
     private final Workload workload;
     /** With the rows of all answers. */
     private final TrainSpec train;
@@ -56,12 +57,12 @@ public final class PaceProbe {
     private final double generationSeconds;
 
     /** Measures, which takes a few seconds and the memory of a few layers. */
-    public PaceProbe(RunSpec run, Workload workload) {
+    public PaceProbe(RunSpec.Training run, Workload workload) {
         this(run, workload, 1);
     }
 
     /** @param workers that will compute side by side on this machine, and compete for its caches and memory bandwidth */
-    public PaceProbe(RunSpec run, Workload workload, int workers) {
+    public PaceProbe(RunSpec.Training run, Workload workload, int workers) {
         ObjectiveSpec objective = run.objective();
         this.run = run;
         this.workload = workload;
@@ -71,11 +72,11 @@ public final class PaceProbe {
         int copies = train.device() == TrainSpec.Device.CUDA ? 1 : Math.min(Math.min(workers, MAX_COPIES), fitting);
         this.times = measure(run, shape, Math.max(1, copies));
         this.generationSeconds =
-                objective == null || objective.grpo() == null ? 0 : GenerationProbe.measure(run, shape);
+                objective == null || objective.kind() != RunKind.GRPO ? 0 : GenerationProbe.measure(run, shape);
     }
 
     /** The mean of copies that run at the same time. */
-    private static Times measure(RunSpec run, Shape shape, int copies) {
+    private static Times measure(RunSpec.Training run, Shape shape, int copies) {
         List<DeviceThread> devices = new ArrayList<>();
         try {
             while (devices.size() < copies) {
@@ -104,7 +105,7 @@ public final class PaceProbe {
         return all.stream().mapToDouble(seconds).average().orElseThrow();
     }
 
-    private static Times measure(RunSpec run, Shape shape) throws IOException, InterruptedException {
+    private static Times measure(RunSpec.Training run, Shape shape) throws IOException, InterruptedException {
         try (KernelLibrary library = KernelLibrary.open()) {
             int layers = deepLayers(run.model().spec());
             double one = seconds(library, run, shape, 1, shape.smallVocab(), 1);
@@ -124,7 +125,8 @@ public final class PaceProbe {
         return (int) Math.max(2, Math.min(cheap, Math.min(MAX_LAYERS, model.layers())));
     }
 
-    private static double seconds(KernelLibrary library, RunSpec run, Shape shape, int layers, int vocab, int leaves)
+    private static double seconds(
+            KernelLibrary library, RunSpec.Training run, Shape shape, int layers, int vocab, int leaves)
             throws IOException, InterruptedException {
         ModelSpec model = run.model().spec().withSize(layers, vocab);
         TrainSpec train = run.train().withBatch(leaves * shape.sequences(), shape.sequences());

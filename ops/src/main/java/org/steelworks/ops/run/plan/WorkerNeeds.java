@@ -21,7 +21,7 @@ public record WorkerNeeds(int leaves, MemoryPlan host, DevicePlan device) {
      * @param length positions of the longest sequence
      * @param deviceBytes memory of a GPU; 0 if it is unknown
      */
-    public static WorkerNeeds of(RunSpec run, int workers, int length, long deviceBytes) {
+    public static WorkerNeeds of(RunSpec.Training run, int workers, int length, long deviceBytes) {
         ParameterTable table = ParameterTable.of(run.model().spec());
         TrainSpec train = run.train();
         int rows = SteelDecoder.headChunkRows(table.spec().vocabSize(), train.device());
@@ -43,7 +43,7 @@ public record WorkerNeeds(int leaves, MemoryPlan host, DevicePlan device) {
     }
 
     /** What any worker of the run needs of a GPU, with sequences of up to {@code length} positions. */
-    public static TrainingFit onGpu(RunSpec run, int length) {
+    public static TrainingFit onGpu(RunSpec.Training run, int length) {
         ParameterTable table = ParameterTable.of(run.model().spec());
         int rows = SteelDecoder.headChunkRows(table.spec().vocabSize(), TrainSpec.Device.CUDA);
         return new TrainingFit(table, run.train(), length, run.objective(), rows);

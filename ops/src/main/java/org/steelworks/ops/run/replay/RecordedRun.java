@@ -41,7 +41,7 @@ public final class RecordedRun implements Closeable {
     private final StepLedgerReader ledger;
     private final boolean confined;
     private final Recipe recipe;
-    private final RunSpec spec;
+    private final RunSpec.Training spec;
     private final Path checkpoints;
     private final Arithmetic firstArithmetic;
     /** The recipes from before forks, by the options that give them. */
@@ -97,8 +97,8 @@ public final class RecordedRun implements Closeable {
     }
 
     /** A recipe's run with this run's rows and starting weights. */
-    public RunSpec prepared(Recipe of) throws IOException {
-        return TuningRun.read(confined ? of.spec().asConfined() : of.spec(), dir);
+    public RunSpec.Training prepared(Recipe of) throws IOException {
+        return TuningRun.read(confined ? of.training().asConfined() : of.training(), dir);
     }
 
     /** Downloads the starting weights if they are a hub model that the cache has lost. */
@@ -132,7 +132,7 @@ public final class RecordedRun implements Closeable {
     }
 
     /** The run of {@link #recipe}, with its rows. */
-    public RunSpec spec() {
+    public RunSpec.Training spec() {
         return spec;
     }
 

@@ -119,7 +119,7 @@ public final class StepReplay {
         List<ReplayStage> stages = new ArrayList<>();
         for (ReplayPlan.Part steps : ReplayPlan.chapters(run.ledger().chapters(), first, step)) {
             Chapter chapter = steps.chapter();
-            RunSpec then = run.prepared(run.recipeOf(steps.to()));
+            RunSpec.Training then = run.prepared(run.recipeOf(steps.to()));
             stages.add(new ReplayStage(
                     new Chapter(chapter.number(), chapter.step(), fingerprint, chapter.differs()),
                     then.train().cutAt(steps.to()),

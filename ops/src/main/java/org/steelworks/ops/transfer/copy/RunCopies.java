@@ -41,6 +41,7 @@ import org.steelworks.core.id.WorkerId;
 import org.steelworks.core.io.Disk;
 import org.steelworks.core.protocol.RunSetup;
 import org.steelworks.core.protocol.WorkerProtocol;
+import org.steelworks.core.spec.RunKind;
 import org.steelworks.ops.transfer.copy.CopyProtocol.Content;
 import org.steelworks.ops.transfer.copy.CopyProtocol.ListFiles;
 import org.steelworks.ops.transfer.copy.CopyProtocol.Listed;
@@ -126,7 +127,7 @@ public final class RunCopies {
     /** Whether workers need the model that the run began with, wherever they go on from: its weights, or the tokenizer beside them. */
     private static boolean needsStart(RunSetup setup) {
         return setup.needsStart()
-                || (setup.objective() != null && setup.objective().grpo() != null);
+                || (setup.objective() != null && setup.objective().kind() == RunKind.GRPO);
     }
 
     private boolean lacksStart(RunSetup setup, Base base) {

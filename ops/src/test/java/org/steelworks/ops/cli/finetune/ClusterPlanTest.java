@@ -37,7 +37,7 @@ class ClusterPlanTest {
         node("a", 89, 24, 0);
         node("b", 89, 24, 0);
 
-        RunSpec run = plan(400, FinetuneRule.Method.AUTO);
+        RunSpec.Training run = plan(400, FinetuneRule.Method.AUTO);
 
         assertThat(run.train().device()).isEqualTo(TrainSpec.Device.CUDA);
         assertThat(run.train().precision()).isEqualTo(TrainSpec.Precision.BF16_MIXED);
@@ -120,7 +120,7 @@ class ClusterPlanTest {
         return ClusterHardware.of(status, Optional.ofNullable(asked), said::write);
     }
 
-    private RunSpec plan(int tokens, FinetuneRule.Method method) throws Exception {
+    private RunSpec.Training plan(int tokens, FinetuneRule.Method method) throws Exception {
         Path dir = Files.createTempDirectory(folder, "plan");
         Path model = SparseModel.write(dir.resolve("start"), SparseModel.LLAMA_8B);
         Path data = Files.writeString(
@@ -134,6 +134,6 @@ class ClusterPlanTest {
         CommandLine command = new CommandLine(new FinetuneCommand()).setErr(new PrintWriter(said, true));
         new Planner(command.getCommandSpec(), request, out, hardware(null), false, List.of()).plan();
         return RecipeOptions.read(command.getCommandSpec(), out.recipe(), List.of(), null)
-                .spec();
+                .training();
     }
 }

@@ -24,9 +24,9 @@ class HeldOutAnswersTest {
         Path model = TinyReasoner.write(folder.resolve("model"), opens, false);
         String recipe = "{kind: sft, model: {init: model}, data: {train: [{path: rows.csv}], thinking: " + thinking
                 + "}, train: {global_batch: 1, micro_batch: 1}}";
-        RunSpec run = RunRecipes.reader()
+        RunSpec.Training run = RunRecipes.reader()
                 .read(recipe, "recipe", folder, Overrides.none())
-                .spec();
+                .training();
         String reasoning = "<think>" + "Hm. ".repeat(40) + "</think>\n\n";
         List<ExampleSplit.Question> questions = Stream.of("ok", reasoning + "ok", reasoning + "n")
                 .map(answer -> new ExampleSplit.Question(List.of(new ChatMessage("user", "1?")), answer))

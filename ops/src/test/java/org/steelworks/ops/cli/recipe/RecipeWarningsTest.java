@@ -100,8 +100,8 @@ class RecipeWarningsTest {
 
     @Test
     void shouldWarnOnceTheRowsAreMadeWherePackingShortensTheRun() throws IOException {
-        RunSpec spec =
-                read("data.packing=apart", "train.schedule.warmup_steps=10").spec();
+        RunSpec.Training spec =
+                read("data.packing=apart", "train.schedule.warmup_steps=10").training();
         Path run = Files.createDirectories(folder.resolve("run"));
 
         assertThat(TuningRun.examples(TuningRun.prepared(spec, run), run))

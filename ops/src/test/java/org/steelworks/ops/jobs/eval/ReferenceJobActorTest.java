@@ -49,7 +49,7 @@ class ReferenceJobActorTest {
                         .toList());
         Path run = Files.createDirectory(temp.resolve("run"));
         Path alone = Files.createDirectory(temp.resolve("alone"));
-        RunSpec gpu = recipe("cuda").spec();
+        RunSpec.Training gpu = recipe("cuda").training();
         ReferencePass.Pairs pairs = assertThrows(ReferencePass.ScoresMissing.class, () -> TuningRun.prepared(gpu, run))
                 .pairs();
 
@@ -69,7 +69,7 @@ class ReferenceJobActorTest {
             CompletableFuture<ReferencePass.Scored> scored = new CompletableFuture<>();
             kit.spawn(EvalHost.create(1, temp.resolve("node")), DispatcherSelector.blocking());
             kit.spawn(ReferenceJob.launch(request, pairs, news -> {}, Clock.systemUTC(), scored));
-            TuningRun.prepared(recipe("cpu").spec(), alone);
+            TuningRun.prepared(recipe("cpu").training(), alone);
             TuningRun.prepared(gpu, run, RowsProgress.NONE, scored.get());
         } finally {
             kit.shutdownTestKit();

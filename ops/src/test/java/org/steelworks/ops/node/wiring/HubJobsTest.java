@@ -91,16 +91,16 @@ class HubJobsTest {
     void aRecipeStoresTheCommitAndItsRunKeepsIt() {
         Recipe recipe = read(reader, SFT);
         assertThat(recipe.resolvedYaml()).contains("init: \"" + NAME + "@" + FIRST + "\"");
-        assertThat(Path.of(recipe.spec().model().init()).toFile().list())
+        assertThat(Path.of(recipe.training().model().init()).toFile().list())
                 .containsExactlyInAnyOrder("config.json", "tokenizer_config.json");
         assertThat(RecipeFiles.missing(recipe)).isEmpty();
 
         server.push("main", SECOND, files);
         assertThat(read(reader, SFT).resolvedYaml()).contains(SECOND);
         server.seen.clear();
-        assertThat(read(reader, recipe.resolvedYaml()).spec()).isEqualTo(recipe.spec());
-        assertThat(read(reader.resuming(recipe.resolvedYaml(), folder), SFT).spec())
-                .isEqualTo(recipe.spec());
+        assertThat(read(reader, recipe.resolvedYaml()).training()).isEqualTo(recipe.training());
+        assertThat(read(reader.resuming(recipe.resolvedYaml(), folder), SFT).training())
+                .isEqualTo(recipe.training());
         assertThat(server.seen).isEmpty();
     }
 
@@ -121,7 +121,7 @@ class HubJobsTest {
     void theModelsOwnTemplateIsTheDefaultBeforeItsWeightsAreThere() {
         files.put("chat_template.jinja", "{% for m in messages %}[{{ m.content }}]{% endfor %}".getBytes(UTF_8));
         server.push("main", FIRST, files);
-        assertThat(read(reader, SFT).spec().examples().template()).isEqualTo("model");
+        assertThat(read(reader, SFT).training().examples().template()).isEqualTo("model");
     }
 
     @Test
@@ -146,7 +146,7 @@ class HubJobsTest {
     @Test
     void aLocalFolderWinsAndAMistypedOneIsStillAPath() throws IOException {
         LocalHub.tinyModel(folder.resolve(NAME));
-        assertThat(read(reader, SFT).spec().model().init())
+        assertThat(read(reader, SFT).training().model().init())
                 .isEqualTo(folder.resolve(NAME).toString());
         assertThat(server.seen).isEmpty();
 
@@ -154,7 +154,7 @@ class HubJobsTest {
                 .isInstanceOf(RecipeException.class)
                 .hasMessageContainingAll("there is no folder " + folder.resolve("runs/typo"), "no public model");
         Recipe early = read(reader, SFT.replace(NAME, NAME + ", tokenizer: made/later"));
-        assertThat(early.spec().model().tokenizer())
+        assertThat(early.training().model().tokenizer())
                 .isEqualTo(folder.resolve("made/later").toString());
         assertThat(RecipeFiles.missing(early)).singleElement().asString().contains("no public model");
     }

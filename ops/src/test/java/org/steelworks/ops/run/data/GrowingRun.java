@@ -127,7 +127,7 @@ final class GrowingRun implements AutoCloseable {
         }
         this.own = recipe(weights);
         this.buckets =
-                BucketPlan.of(ParameterTable.of(own.spec().model().spec())).size();
+                BucketPlan.of(ParameterTable.of(own.training().model().spec())).size();
     }
 
     private static void happened(String what) {
@@ -214,7 +214,7 @@ final class GrowingRun implements AutoCloseable {
 
     private RunData opened(List<Double> mixture) throws IOException {
         Recipe recipe = mixture.equals(weights) ? own : recipe(mixture);
-        RunData opened = RunData.open(recipe.spec(), run);
+        RunData opened = RunData.open(recipe.training(), run);
         try {
             FolderRecipe.requireSame(opened.folder(new RunId("run"), run, recipe, fence), RunRecipes.reader());
             return opened;
@@ -231,9 +231,9 @@ final class GrowingRun implements AutoCloseable {
         files = new RunFiles(
                 data.folder(new RunId("run"), run, own, fence),
                 new ShardTrust.Setup(
-                        own.spec().data().order(),
-                        own.spec().train().seed(),
-                        own.spec().train().steps(),
+                        own.training().data().order(),
+                        own.training().train().seed(),
+                        own.training().train().steps(),
                         List.of(),
                         "node-1",
                         List.of()),
@@ -374,7 +374,7 @@ final class GrowingRun implements AutoCloseable {
 
     private void addWhileRunning() throws Exception {
         int set = random.nextInt(sets);
-        AddedShards added = AddedShards.open(own.spec(), data.record(), List.of(newShards(set)), named(set));
+        AddedShards added = AddedShards.open(own.training(), data.record(), List.of(newShards(set)), named(set));
         data.take(added);
         get(files.addData(added.addition()));
         happened("added while it was running");
@@ -412,7 +412,7 @@ final class GrowingRun implements AutoCloseable {
             after.set(set, random.nextInt(5) == 0 ? 0 : WEIGHTS[random.nextInt(WEIGHTS.length)]);
             asked.put(random.nextBoolean() ? Integer.toString(set) : folder(set), after.get(set));
         }
-        MixtureChange change = get(mixing.with(AskedWeights.of(own.spec(), asked)));
+        MixtureChange change = get(mixing.with(AskedWeights.of(own.training(), asked)));
         assertThat(change.weights()).isEqualTo(after);
         mixtures.add(after);
         if (after.contains(0.0)) {
@@ -433,7 +433,7 @@ final class GrowingRun implements AutoCloseable {
 
     private void mixWhileRunning() throws Exception {
         if (sets == 1) {
-            assertThatThrownBy(() -> AskedWeights.of(own.spec(), Map.of("0", 2.0)))
+            assertThatThrownBy(() -> AskedWeights.of(own.training(), Map.of("0", 2.0)))
                     .hasMessageContaining("one shard set");
             return;
         }
@@ -470,7 +470,7 @@ final class GrowingRun implements AutoCloseable {
         Files.createDirectories(copy.getParent());
         Files.write(copy, Files.readAllBytes(shard));
         assertThatThrownBy(() -> AddedShards.open(
-                        own.spec(), data.record(), List.of(copy), Integer.toString(random.nextInt(sets))))
+                        own.training(), data.record(), List.of(copy), Integer.toString(random.nextInt(sets))))
                 .hasMessageContaining("copies/" + copy.getFileName() + " has the same content");
         happened("refused what it had");
     }

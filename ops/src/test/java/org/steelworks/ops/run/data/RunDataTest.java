@@ -139,7 +139,7 @@ class RunDataTest {
     @Test
     void shouldTrainWhatWasAddedOnceItHasItsPlace() throws IOException {
         shards("c", 4, 200);
-        RunSpec spec = recipe("{path: a}", "sequential");
+        RunSpec.Training spec = recipe("{path: a}", "sequential");
         String digest;
         try (RunData data = open("{path: a}", "sequential")) {
             digest = data.recipeDigest();
@@ -163,7 +163,7 @@ class RunDataTest {
     void shouldAddToTheSetThatIsNamed() throws IOException {
         shards("c", 4, 200);
         shards("d", 5, 300);
-        RunSpec spec = recipe("{path: a, weight: 1}, {path: b, weight: 2}", "permuted");
+        RunSpec.Training spec = recipe("{path: a, weight: 1}, {path: b, weight: 2}", "permuted");
         assertThat(add(spec, "1", "c").set()).isEqualTo(1);
         assertThat(add(spec, dir.resolve("a").toString(), "d").set()).isZero();
         place(0);
@@ -176,13 +176,13 @@ class RunDataTest {
         assertThatThrownBy(() -> add(spec, null, "e"))
                 .hasMessageContainingAll("several shard sets", "0: " + dir.resolve("a"), "1: " + dir.resolve("b"));
         assertThatThrownBy(() -> add(spec, "2", "e")).hasMessageContaining("no shard set '2'");
-        RunSpec original = recipe("{path: a, weight: 1}, {path: b, weight: 2}", "original");
+        RunSpec.Training original = recipe("{path: a, weight: 1}, {path: b, weight: 2}", "original");
         assertThatThrownBy(() -> add(original, "1", "e")).hasMessageContaining("data.order is original");
     }
 
     @Test
     void shouldTakeSamplesInTheNewProportionOnceItHasItsPlace() throws IOException {
-        RunSpec spec = recipe("{path: a, weight: 1}, {path: b, weight: 2}", "sequential");
+        RunSpec.Training spec = recipe("{path: a, weight: 1}, {path: b, weight: 2}", "sequential");
         String digest;
         try (RunData data = RunData.open(spec, dir.resolve("run"))) {
             digest = data.recipeDigest();
@@ -217,18 +217,18 @@ class RunDataTest {
 
     @Test
     void shouldRefuseWeightsThatItsRecipeCannotHave() throws IOException {
-        RunSpec two = recipe("{path: a, weight: 1}, {path: b, weight: 2}", "permuted");
+        RunSpec.Training two = recipe("{path: a, weight: 1}, {path: b, weight: 2}", "permuted");
         assertThat(AskedWeights.of(two, Map.of("0", 3.0))).isEqualTo(Map.of(0, 3.0));
         refused(two, Map.of("2", 1.0), "no shard set '2'", "0: " + dir.resolve("a"), "1: " + dir.resolve("b"));
         refused(two, Map.of("\0", 1.0), "no shard set");
         refused(two, Map.of("0", 1.0, dir.resolve("a").toString(), 2.0), "set 0", "two weights");
         refused(two, Map.of(), "no weight was given");
         refused(recipe("{path: a}", "permuted"), Map.of("0", 2.0), "one shard set", "steel data add");
-        RunSpec original = recipe("{path: a, weight: 1}, {path: b, weight: 2}", "original");
+        RunSpec.Training original = recipe("{path: a, weight: 1}, {path: b, weight: 2}", "original");
         refused(original, Map.of("0", 2.0), "data.order is original", "permuted");
     }
 
-    private static void refused(RunSpec spec, Map<String, Double> weights, String... why) {
+    private static void refused(RunSpec.Training spec, Map<String, Double> weights, String... why) {
         assertThatThrownBy(() -> AskedWeights.of(spec, weights))
                 .isInstanceOf(InvalidMixture.class)
                 .hasMessageContainingAll(why);
@@ -236,7 +236,7 @@ class RunDataTest {
 
     @Test
     void shouldRefuseShardsThatCannotJoinByName() throws IOException {
-        RunSpec spec = recipe("{path: a}", "permuted");
+        RunSpec.Training spec = recipe("{path: a}", "permuted");
         index("a", "tokenizer-1", VOCABULARY, BLOCK);
         shards("copy", 6, 0);
         assertThatThrownBy(() -> add(spec, null, "copy"))
@@ -259,7 +259,7 @@ class RunDataTest {
 
     @Test
     void shouldNotTakeShardsOutOfAFolderThatTheRunBeganWith() throws IOException {
-        RunSpec spec = recipe("{path: a}", "permuted");
+        RunSpec.Training spec = recipe("{path: a}", "permuted");
         try (RunData data = RunData.open(spec, dir.resolve("run"))) {
             Files.createDirectories(dir.resolve("run"));
             data.record().addToStopped(shardsAdded(spec, "b"));
@@ -274,7 +274,7 @@ class RunDataTest {
     @Test
     void shouldNameAShardThatWasChangedOrIsGone() throws IOException {
         shards("c", 4, 200);
-        RunSpec spec = recipe("{path: a}", "permuted");
+        RunSpec.Training spec = recipe("{path: a}", "permuted");
         add(spec, null, "c");
         shards("a", 6, 7);
         assertThatThrownBy(() -> open("{path: a}", "permuted"))
@@ -294,7 +294,7 @@ class RunDataTest {
                 .hasMessageContaining(dir.resolve("c").toString());
     }
 
-    private Addition add(RunSpec spec, String set, String path) throws IOException {
+    private Addition add(RunSpec.Training spec, String set, String path) throws IOException {
         Files.createDirectories(dir.resolve("run"));
         try (RunData data = RunData.open(spec, dir.resolve("run"));
                 AddedShards added = AddedShards.open(spec, data.record(), List.of(dir.resolve(path)), set)) {
@@ -303,7 +303,7 @@ class RunDataTest {
         }
     }
 
-    private Addition shardsAdded(RunSpec spec, String path) throws IOException {
+    private Addition shardsAdded(RunSpec.Training spec, String path) throws IOException {
         try (RunData data = RunData.open(spec, dir.resolve("run"));
                 AddedShards added = AddedShards.open(spec, data.record(), List.of(dir.resolve(path)), null)) {
             return added.addition();
@@ -340,7 +340,7 @@ class RunDataTest {
         }
     }
 
-    private RunSpec recipe(String sets, String order) {
+    private RunSpec.Training recipe(String sets, String order) {
         String text =
                 """
                 kind: pretrain
@@ -351,7 +351,7 @@ class RunDataTest {
                         .formatted(sets, BLOCK - 1, order);
         return new RecipeReader(path -> MODEL)
                 .read(text, "recipe.yaml", dir, Overrides.none())
-                .spec();
+                .training();
     }
 
     /** One shard without an index, with the tokens {@code first}, first + 1, … */

@@ -17,7 +17,6 @@ import org.steelworks.core.reward.RewardFailed;
 import org.steelworks.core.reward.RewardFunction;
 import org.steelworks.core.reward.RewardFunction.Verdict;
 import org.steelworks.core.spec.ObjectiveSpec;
-import org.steelworks.core.spec.RunKind;
 import org.steelworks.data.finetune.example.AnswerKeyRule;
 import org.steelworks.ops.cli.TinyModel;
 import org.steelworks.text.tokens.Tokenizer;
@@ -136,8 +135,7 @@ class AnswerJudgeTest {
 
     @Test
     void shouldSayWhichKeysTheRuleCannotRead() {
-        AnswerKeyRule rule =
-                RewardKeys.of(new ObjectiveSpec(RunKind.GRPO, 0, null, settings("gsm8k", List.of(), false)));
+        AnswerKeyRule rule = RewardKeys.of(new ObjectiveSpec(0, settings("gsm8k", List.of(), false)));
         ObjectNode row = JsonNodeFactory.instance.objectNode();
         assertThat(rule.problem(row)).contains("no field 'answer'");
         assertThat(rule.problem(row.put("answer", "three"))).contains("'three' is not a number");
