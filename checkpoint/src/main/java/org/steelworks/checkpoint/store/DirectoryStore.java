@@ -82,7 +82,7 @@ public final class DirectoryStore implements Store {
         if (Files.isDirectory(target, LinkOption.NOFOLLOW_LINKS)) {
             throw new FileAlreadyExistsException(describe(to));
         }
-        Files.move(resolve(from), target, StandardCopyOption.ATOMIC_MOVE);
+        Disk.rename(resolve(from), target);
     }
 
     @Override

@@ -81,8 +81,7 @@ final class DigestLog {
         Path next = Files.createTempFile(file.getParent(), "compact", ".tmp");
         try {
             Files.writeString(next, text);
-            Disk.sync(next);
-            Files.move(next, file, StandardCopyOption.ATOMIC_MOVE);
+            Disk.publish(next, file);
         } finally {
             Files.deleteIfExists(next);
         }

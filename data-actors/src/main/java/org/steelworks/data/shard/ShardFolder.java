@@ -120,11 +120,11 @@ public final class ShardFolder {
         Disk.sync(aside);
         for (Path file : written()) {
             if (!file.equals(indexAside)) {
-                Files.move(file, out.resolve(file.getFileName()), StandardCopyOption.ATOMIC_MOVE);
+                Disk.rename(file, out.resolve(file.getFileName()));
             }
         }
         Disk.sync(out);
-        Files.move(indexAside, out.resolve(ShardIndex.FILE), StandardCopyOption.ATOMIC_MOVE);
+        Disk.rename(indexAside, out.resolve(ShardIndex.FILE));
         Disk.sync(out);
     }
 
@@ -155,7 +155,7 @@ public final class ShardFolder {
         for (Path file : published) {
             Path back = aside.resolve(file.getFileName());
             if (Files.exists(file) && !Files.exists(back)) {
-                Files.move(file, back, StandardCopyOption.ATOMIC_MOVE);
+                Disk.rename(file, back);
             }
         }
     }

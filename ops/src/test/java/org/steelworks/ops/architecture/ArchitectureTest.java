@@ -1,5 +1,6 @@
 package org.steelworks.ops.architecture;
 
+import java.nio.file.StandardCopyOption;
 import static com.tngtech.archunit.base.DescribedPredicate.describe;
 import static com.tngtech.archunit.base.DescribedPredicate.not;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
@@ -331,7 +332,12 @@ class ArchitectureTest {
                         .matches("java\\.lang\\.(ProcessBuilder\\.start|Runtime\\.exec).*"))));
     }
 
-    private void check(ArchRule rule) {
+    @Test
+void shouldRenameAtomicallyOnlyThroughDisk() {
+check(noClasses().that().doNotHaveFullyQualifiedName("org.steelworks.core.io.Disk").should().accessField(StandardCopyOption.class, "ATOMIC_MOVE"));
+}
+
+private void check(ArchRule rule) {
         rule.check(code);
     }
 

@@ -1,5 +1,6 @@
 package org.steelworks.core.io;
 
+import java.nio.file.StandardCopyOption;
 import java.io.File;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -46,7 +47,25 @@ public final class Disk {
         }
     }
 
-    /** The usable space of a folder's disk. It is unlimited on network file systems that report no size. */
+    /** Renames a file or folder atomically. An existing file is replaced. Nothing is flushed to the disk. */
+public static Path rename(Path from, Path to) throws IOException {
+return Files.move(from, to, StandardCopyOption.ATOMIC_MOVE);
+}
+
+/** Gives a finished file its final name durably. The files in a folder must have been flushed already. */
+public static Path publish(Path temporary, Path target) throws IOException {
+sync(temporary);
+rename(temporary, target);
+sync(target.toAbsolutePath().getParent());
+return target;
+}
+
+/** Writes a file so that a crash leaves either its old or its new content. Only one writer may use it at a time. */
+public static Path replace(Path file, String text) throws IOException {
+return publish(Files.writeString(file.resolveSibling(file.getFileName() + ".tmp"), text), file);
+}
+
+/** The usable space of a folder's disk. It is unlimited on network file systems that report no size. */
     public static long freeBytes(Path folder) {
         File disk = folder.toAbsolutePath().toFile();
         return disk.getTotalSpace() == 0 ? Long.MAX_VALUE : disk.getUsableSpace();

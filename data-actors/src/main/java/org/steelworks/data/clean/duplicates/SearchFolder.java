@@ -1,5 +1,6 @@
 package org.steelworks.data.clean.duplicates;
 
+import org.steelworks.core.io.Disk;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
@@ -75,25 +76,20 @@ public record SearchFolder(Path root) {
             writer.write(aside);
             try (Stream<Path> files = Files.list(aside)) {
                 for (Path file : files.toList()) {
-                    force(file);
+                    Disk.sync(file);
                 }
             }
-            force(aside);
+            Disk.sync(aside);
             try {
-                Files.move(aside, result(task), StandardCopyOption.ATOMIC_MOVE);
+                Disk.rename(aside, result(task));
             } catch (IOException e) {
                 // another attempt may have finished first, with an equivalent result
                 if (!isDone(task)) {
                     throw e;
                 }
             }
-            force(root);
+            Disk.sync(root);
         }
     }
 
-    private static void force(Path path) throws IOException {
-        try (FileChannel channel = FileChannel.open(path)) {
-            channel.force(true);
-        }
-    }
 }

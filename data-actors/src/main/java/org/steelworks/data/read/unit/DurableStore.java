@@ -1,5 +1,6 @@
 package org.steelworks.data.read.unit;
 
+import org.steelworks.core.io.Disk;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -20,11 +21,7 @@ public final class DurableStore implements UnitStore {
 
     @Override
     public void publish(Path aside, Path target) throws IOException {
-        try (FileChannel written = FileChannel.open(aside, StandardOpenOption.WRITE)) {
-            written.force(true);
-        }
-        Files.move(aside, target, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
-        forceFolder(target.toAbsolutePath().getParent());
+        Disk.publish(aside, target);
     }
 
     @Override
@@ -39,13 +36,8 @@ public final class DurableStore implements UnitStore {
             channel.force(true);
         }
         if (fresh) {
-            forceFolder(file.toAbsolutePath().getParent());
+            Disk.sync(file.toAbsolutePath().getParent());
         }
     }
 
-    private static void forceFolder(Path folder) throws IOException {
-        try (FileChannel entries = FileChannel.open(folder, StandardOpenOption.READ)) {
-            entries.force(true);
-        }
-    }
 }

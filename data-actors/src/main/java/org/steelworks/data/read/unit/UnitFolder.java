@@ -1,5 +1,6 @@
 package org.steelworks.data.read.unit;
 
+import org.steelworks.core.io.Disk;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -115,7 +116,7 @@ public record UnitFolder(Path folder) {
         Path gone = folder.resolveSibling(folder.getFileName() + GONE);
         delete(gone);
         if (Files.exists(folder)) {
-            Files.move(folder, gone, StandardCopyOption.ATOMIC_MOVE);
+            Disk.rename(folder, gone);
             delete(gone);
         }
     }

@@ -150,7 +150,7 @@ public final class CudaInstaller {
             Files.createDirectories(link.getParent());
             Files.createSymbolicLink(link, Path.of("../nvidia/cuda_runtime/lib/libcudart.so.12"));
             Disk.delete(installation.libraries());
-            Files.move(staging, installation.libraries(), StandardCopyOption.ATOMIC_MOVE);
+            Disk.rename(staging, installation.libraries());
         } finally {
             Disk.delete(staging);
         }

@@ -39,7 +39,7 @@ public final class Secrets {
         Path next = file.resolveSibling(file.getFileName() + ".next");
         try {
             write(next, content);
-            Files.move(next, file, StandardCopyOption.ATOMIC_MOVE);
+            Disk.publish(next, file);
         } finally {
             Files.deleteIfExists(next);
         }

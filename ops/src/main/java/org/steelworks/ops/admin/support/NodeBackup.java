@@ -60,8 +60,7 @@ public final class NodeBackup {
         Files.createFile(next, PosixFilePermissions.asFileAttribute(PRIVATE));
         try {
             pack(root, journal, next, progress);
-            Disk.sync(next);
-            Files.move(next, file, StandardCopyOption.ATOMIC_MOVE);
+            Disk.publish(next, file);
         } finally {
             Files.deleteIfExists(next);
         }
@@ -194,7 +193,7 @@ public final class NodeBackup {
                 }
             }
         }
-        Files.move(next, node, StandardCopyOption.ATOMIC_MOVE);
+        Disk.rename(next, node);
         return node;
     }
 

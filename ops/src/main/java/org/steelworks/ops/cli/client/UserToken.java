@@ -1,5 +1,6 @@
 package org.steelworks.ops.cli.client;
 
+import org.steelworks.core.io.Disk;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -68,7 +69,7 @@ public final class UserToken {
         String told = null;
         if (Files.exists(file)) {
             Path before = file.resolveSibling("token.before");
-            Files.move(file, before, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+            Disk.rename(file, before);
             told = file + " held the token of another cluster, which is now in " + before;
         }
         Secrets.replace(file, token.getBytes(StandardCharsets.UTF_8));

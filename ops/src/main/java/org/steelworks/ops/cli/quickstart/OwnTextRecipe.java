@@ -1,5 +1,6 @@
 package org.steelworks.ops.cli.quickstart;
 
+import org.steelworks.core.io.Disk;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -66,7 +67,7 @@ final class OwnTextRecipe {
         Files.writeString(
                 dir.resolve("config.json"), ModelConfigReader.write(model).toPrettyString() + "\n");
         boolean validates = Files.exists(dir.resolve(HELD_OUT).resolve(ShardIndex.FILE));
-        return Stages.replace(dir.resolve("recipe.yaml"), text(model, choice, workers, seed, validates, device));
+        return Disk.replace(dir.resolve("recipe.yaml"), text(model, choice, workers, seed, validates, device));
     }
 
     /** Whether the steps of the folder's recipe may be corrected. Those of an earlier release's cosine schedule may not. */
@@ -82,7 +83,7 @@ final class OwnTextRecipe {
     static Path revise(Path dir, long steps, long decaySteps) throws IOException {
         Path recipe = dir.resolve("recipe.yaml");
         String text = STEPS.matcher(Files.readString(recipe)).replaceFirst("  steps: " + steps);
-        return Stages.replace(recipe, DECAY.matcher(text).replaceFirst("decay_steps: " + decaySteps));
+        return Disk.replace(recipe, DECAY.matcher(text).replaceFirst("decay_steps: " + decaySteps));
     }
 
     /** Writes {@code pretrained.yaml}, which continues the pretraining of a published model, unless it exists. */
@@ -92,7 +93,7 @@ final class OwnTextRecipe {
             return;
         }
         long steps = Math.max(5, Math.min(200, textTokens / (PRETRAINED_BATCH * PRETRAINED_SEQUENCE)));
-        Stages.replace(
+        Disk.replace(
                 recipe,
                 String.format(
                         Locale.ROOT,

@@ -1,5 +1,6 @@
 package org.steelworks.ops.cli.quickstart;
 
+import org.steelworks.core.io.Disk;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -59,7 +60,7 @@ final class QuickstartRecipe {
                     ModelConfigReader.write(model(index.vocabularySize())).toPrettyString() + "\n");
             text = text(index, workers, steps, seed, device);
         }
-        return Stages.replace(recipe, text);
+        return Disk.replace(recipe, text);
     }
 
     private static String of(int workers, String recipe) {

@@ -1,5 +1,6 @@
 package org.steelworks.ops.cli.quickstart;
 
+import org.steelworks.core.io.Disk;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -147,12 +148,7 @@ final class Stages {
         ObjectNode times = summary.putObject("seconds");
         seconds.forEach((stage, took) -> times.put(stage.key(), took));
         times.put("total", elapsed());
-        return replace(dir.resolve("summary.json"), summary.toPrettyString() + "\n");
+        return Disk.replace(dir.resolve("summary.json"), summary.toPrettyString() + "\n");
     }
 
-    /** Writes a file so that a killed process leaves the earlier text or the new one, never a part. */
-    static Path replace(Path file, String text) throws IOException {
-        Path next = Files.writeString(file.resolveSibling(file.getFileName() + ".next"), text);
-        return Files.move(next, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
-    }
 }

@@ -85,8 +85,8 @@ final class EvalFolder {
     static EvalFolder open(RunRequest request, Path model) throws IOException {
         Path dir = request.dir();
         HeldCheckpoint.of(model, request.job()).hold();
-        write(dir.resolve(RunFolder.RECIPE), request.recipe().resolvedYaml());
-        write(dir.resolve(PINNED), with(request.recipe(), dir, model));
+        Disk.replace(dir.resolve(RunFolder.RECIPE), request.recipe().resolvedYaml());
+        Disk.replace(dir.resolve(PINNED), with(request.recipe(), dir, model));
         return begun(request).orElseThrow();
     }
 
@@ -148,7 +148,7 @@ final class EvalFolder {
     }
 
     void keep(EvalAbout about) throws IOException {
-        write(dir.resolve(ABOUT), about.write());
+        Disk.replace(dir.resolve(ABOUT), about.write());
     }
 
     /** Whether the results are there: their journal goes after them. */
@@ -159,10 +159,4 @@ final class EvalFolder {
                 && !Files.exists(results().resolve(SampleJournal.FOLDER).resolve(about.identity() + ".jsonl"));
     }
 
-    /** Writes a file whole or not at all. */
-    static void write(Path file, String text) throws IOException {
-        Path part = file.resolveSibling(file.getFileName() + ".part");
-        Files.writeString(part, text, CREATE, TRUNCATE_EXISTING, SYNC);
-        Files.move(part, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
-    }
 }

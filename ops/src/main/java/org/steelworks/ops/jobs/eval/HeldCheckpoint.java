@@ -53,7 +53,7 @@ final class HeldCheckpoint {
             for (Path file : Disk.list(model)) {
                 Files.createLink(part.resolve(file.getFileName()), file);
             }
-            Files.move(part, copy(), StandardCopyOption.ATOMIC_MOVE);
+            Disk.rename(part, copy());
         } catch (IOException | UnsupportedOperationException e) {
             LOG.warn(
                     "{} cannot be retained for job {}, so the run may delete it while it is in use: {}",

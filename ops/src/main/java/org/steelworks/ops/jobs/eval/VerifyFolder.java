@@ -1,5 +1,6 @@
 package org.steelworks.ops.jobs.eval;
 
+import org.steelworks.core.io.Disk;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.TextNode;
@@ -65,8 +66,8 @@ public final class VerifyFolder {
 
     /** Records both recipes. The caller holds the folder's lock. */
     void record(Recipe submitted) throws IOException {
-        EvalFolder.write(dir.resolve(RunFolder.RECIPE), submitted.resolvedYaml());
-        EvalFolder.write(dir.resolve(PINNED), recipe.resolvedYaml());
+        Disk.replace(dir.resolve(RunFolder.RECIPE), submitted.resolvedYaml());
+        Disk.replace(dir.resolve(PINNED), recipe.resolvedYaml());
     }
 
     private static Recipe read(String text, Path dir, Overrides overrides) {
@@ -100,7 +101,7 @@ public final class VerifyFolder {
     }
 
     void keep(List<VerifiedPart> parts) throws IOException {
-        EvalFolder.write(dir.resolve(VERDICTS), JSON.writeValueAsString(new Verdicts(identity, parts)));
+        Disk.replace(dir.resolve(VERDICTS), JSON.writeValueAsString(new Verdicts(identity, parts)));
     }
 
     /** The run need not keep the checkpoints any more. */

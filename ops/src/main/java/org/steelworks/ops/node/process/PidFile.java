@@ -1,5 +1,7 @@
 package org.steelworks.ops.node.process;
 
+import java.util.stream.Collectors;
+import org.steelworks.core.io.Disk;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -52,9 +54,7 @@ final class PidFile {
 
     private void write() throws IOException {
         Files.createDirectories(file.getParent());
-        Path temporary = file.resolveSibling(FILE + ".tmp");
-        Files.write(temporary, lines.values());
-        Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+        Disk.replace(file, lines.values().stream().map(line -> line + "\n").collect(Collectors.joining()));
     }
 
     private static long startOf(ProcessHandle process) {

@@ -1,5 +1,6 @@
 package org.steelworks.ops.remote.hub;
 
+import org.steelworks.core.io.Disk;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -94,7 +95,7 @@ final class BlobDownload {
         for (int attempt = 0; attempt < 2; attempt++) {
             transfer();
             if (verified()) {
-                Files.move(partial, blob, StandardCopyOption.ATOMIC_MOVE);
+                Disk.publish(partial, blob);
                 return;
             }
             Files.write(partial, new byte[0]);

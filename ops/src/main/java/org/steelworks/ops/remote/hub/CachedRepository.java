@@ -75,7 +75,7 @@ final class CachedRepository {
         if (!pinned(name).equals(Optional.of(pinned))) {
             Files.createDirectories(ref(name).getParent());
             Path temporary = Files.writeString(temporary(), pinned.revision(), StandardCharsets.US_ASCII);
-            Files.move(temporary, ref(name), StandardCopyOption.ATOMIC_MOVE);
+            Disk.publish(temporary, ref(name));
         }
     }
 
@@ -105,7 +105,7 @@ final class CachedRepository {
             } catch (FileSystemException | UnsupportedOperationException noLinks) {
                 Files.copy(blob(file), temporary);
             }
-            Files.move(temporary, snapshot.resolve(file.name()), StandardCopyOption.ATOMIC_MOVE);
+            Disk.rename(temporary, snapshot.resolve(file.name()));
         } finally {
             Files.deleteIfExists(temporary);
         }

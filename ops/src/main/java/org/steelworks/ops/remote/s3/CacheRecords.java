@@ -76,8 +76,7 @@ record CacheRecords(S3Cache cache) {
     void listed(S3Input input, List<S3Object> objects) throws IOException {
         Path file = listing(input);
         Path next = Files.createDirectories(file.getParent()).resolve(UUID.randomUUID() + ".tmp");
-        Disk.sync(Files.write(next, objects.stream().map(CacheRecords::stamp).toList()));
-        Files.move(next, file, StandardCopyOption.ATOMIC_MOVE);
+        Disk.publish(Files.write(next, objects.stream().map(CacheRecords::stamp).toList()), file);
     }
 
     /** Whether all objects of the input's last listing are here. */

@@ -75,7 +75,7 @@ record PartialFile(S3Object object, Path target, long partBytes) {
     /** The file gets the object's time, so that all copies of it agree. */
     void publish() throws IOException {
         Files.setLastModifiedTime(data(), FileTime.from(object.modified()));
-        Files.move(data(), target, StandardCopyOption.ATOMIC_MOVE);
+        Disk.rename(data(), target);
         Files.delete(marks());
     }
 }

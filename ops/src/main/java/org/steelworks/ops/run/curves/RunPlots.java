@@ -1,5 +1,6 @@
 package org.steelworks.ops.run.curves;
 
+import org.steelworks.core.io.Disk;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -43,8 +44,6 @@ public final class RunPlots {
     }
 
     private static void write(Path file, LineChart.Curve curve) throws IOException {
-        Path next = file.resolveSibling(file.getFileName() + ".next");
-        Files.writeString(next, new LineChart(curve, List.of()).standalone());
-        Files.move(next, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+        Disk.replace(file, new LineChart(curve, List.of()).standalone());
     }
 }

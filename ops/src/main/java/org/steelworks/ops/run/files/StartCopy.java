@@ -54,7 +54,7 @@ public final class StartCopy {
         }
         Disk.sync(unfinished);
         new StartOrigin(source.toString(), stamp, stamp(unfinished, model)).write(run);
-        Files.move(unfinished, run.resolve(KeptInputs.START), StandardCopyOption.ATOMIC_MOVE);
+        Disk.rename(unfinished, run.resolve(KeptInputs.START));
         Disk.sync(run);
     }
 
@@ -65,7 +65,7 @@ public final class StartCopy {
         for (Path file : Disk.list(run.resolve(KeptInputs.START))) {
             Disk.delete(link);
             if (linkedToEqual(file, neighbours, link)) {
-                Files.move(link, file, StandardCopyOption.ATOMIC_MOVE);
+                Disk.rename(link, file);
             }
         }
     }

@@ -90,10 +90,9 @@ final class ForkFolder {
             }
             throw e;
         }
-        Files.move(
+        Disk.rename(
                 unfinished.resolve(StepLedgerFile.FILE),
-                dir.resolve(StepLedgerFile.FILE),
-                StandardCopyOption.ATOMIC_MOVE);
+                dir.resolve(StepLedgerFile.FILE));
         Disk.sync(dir);
         Disk.delete(unfinished);
     }

@@ -98,7 +98,7 @@ public final class RunOrigin {
             long step = name.get().step();
             StepFiles.writeModel(run, step, StepReplay.after(run, step), unfinished, listener);
         }
-        Files.move(unfinished, state, StandardCopyOption.ATOMIC_MOVE);
+        Disk.rename(unfinished, state);
     }
 
     /**

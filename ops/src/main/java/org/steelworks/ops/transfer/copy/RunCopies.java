@@ -328,7 +328,7 @@ public final class RunCopies {
     private static void move(Path from, Path to) {
         try {
             Disk.delete(to);
-            Files.move(from, to, StandardCopyOption.ATOMIC_MOVE);
+            Disk.rename(from, to);
         } catch (IOException e) {
             throw new CompletionException(e);
         }

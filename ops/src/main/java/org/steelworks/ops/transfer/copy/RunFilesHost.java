@@ -146,9 +146,7 @@ public final class RunFilesHost extends AbstractBehavior<RunFilesHost.Command> {
             return new Stored(written.count() + " of " + bytes + " bytes arrived");
         }
         try {
-            Disk.sync(part);
-            Files.move(part, file, StandardCopyOption.ATOMIC_MOVE);
-            Disk.sync(file.getParent());
+            Disk.publish(part, file);
             return new Stored("");
         } catch (IOException e) {
             return new Stored(Futures.message(e));

@@ -72,10 +72,8 @@ final class MirrorDownload {
             // spares the next upload from hashing the file
             Files.setLastModifiedTime(whole, FileTime.fromMillis(file.modifiedMs()));
         }
-        Disk.sync(whole);
         Files.createDirectories(target.getParent());
-        Files.move(whole, target, StandardCopyOption.ATOMIC_MOVE);
-        Disk.sync(target.getParent());
+        Disk.publish(whole, target);
         Disk.delete(scratch);
     }
 

@@ -224,8 +224,7 @@ public final class MirrorRestore implements AutoCloseable {
     }
 
     private static void move(Path from, Path folder) throws IOException {
-        Files.move(from, folder.resolve(from.getFileName()), StandardCopyOption.ATOMIC_MOVE);
-        Disk.sync(folder);
+        Disk.publish(from, folder.resolve(from.getFileName()));
     }
 
     private void discard() throws IOException {

@@ -174,7 +174,7 @@ record FolderCopy(Path dir, Source source) {
             if (!add(name, aside, file.bytes())) {
                 throw new IOException(name + " was rewritten while it was copied");
             }
-            Files.move(aside, to, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+            Disk.rename(aside, to);
         }
         Files.setLastModifiedTime(to, FileTime.fromMillis(file.modifiedMs()));
     }
@@ -241,7 +241,7 @@ record FolderCopy(Path dir, Source source) {
             if (Files.exists(to)) {
                 Disk.delete(to);
             }
-            Files.move(aside, to, StandardCopyOption.ATOMIC_MOVE);
+            Disk.rename(aside, to);
         }
     }
 

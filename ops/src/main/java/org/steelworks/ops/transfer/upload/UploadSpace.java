@@ -83,8 +83,7 @@ record UploadSpace(Path dir) {
     void writeManifest(String id, UploadManifest manifest) throws IOException {
         Path next = dir.resolve("manifest.next");
         Files.write(next, manifest.json());
-        Disk.sync(next);
-        Files.move(next, manifestFile(id), StandardCopyOption.ATOMIC_MOVE);
+        Disk.publish(next, manifestFile(id));
     }
 
     /** Builds the upload's folder from its checked contents. Files with equal content become hard links. */
@@ -107,7 +106,7 @@ record UploadSpace(Path dir) {
                 Disk.sync(folder);
             }
         }
-        Files.move(tree, folder(id), StandardCopyOption.ATOMIC_MOVE);
+        Disk.rename(tree, folder(id));
         Disk.sync(dir);
         Disk.delete(staging(id));
     }
@@ -126,7 +125,7 @@ record UploadSpace(Path dir) {
     void remove(String id) throws IOException {
         if (isComplete(id)) {
             Disk.delete(staging(id));
-            Files.move(folder(id), Files.createDirectory(staging(id)).resolve(TREE), StandardCopyOption.ATOMIC_MOVE);
+            Disk.rename(folder(id), Files.createDirectory(staging(id)).resolve(TREE));
         }
         Disk.delete(staging(id));
         Files.deleteIfExists(manifestFile(id));

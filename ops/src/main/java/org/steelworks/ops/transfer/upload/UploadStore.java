@@ -1,5 +1,6 @@
 package org.steelworks.ops.transfer.upload;
 
+import org.steelworks.core.io.Disk;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.channels.FileChannel;
@@ -233,7 +234,7 @@ public final class UploadStore {
                 new IncomingFile(channel, sha256, bytes, freeSpace).complete(rest);
                 locked(upload.space(), space -> {
                     space.touch(upload.id(), clock.instant());
-                    return Files.move(part, space.checked(upload.id(), sha256, bytes), StandardCopyOption.ATOMIC_MOVE);
+                    return Disk.rename(part, space.checked(upload.id(), sha256, bytes));
                 });
             } finally {
                 RECEIVING.remove(part);
