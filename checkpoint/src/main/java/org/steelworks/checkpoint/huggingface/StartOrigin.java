@@ -1,6 +1,7 @@
 package org.steelworks.checkpoint.huggingface;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
+import static org.steelworks.core.json.Mappers.JSON;
+
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -24,7 +25,6 @@ public record StartOrigin(String source, String sourceStamp, String copyStamp) {
     public static final String FILE = "start.origin.json";
 
     private static final int MAX_BYTES = 1 << 20;
-    private static final ObjectMapper JSON = new ObjectMapper();
 
     public StartOrigin {
         Objects.requireNonNull(source);

@@ -1,6 +1,7 @@
 package org.steelworks.checkpoint.ledger;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
+import static org.steelworks.core.json.Mappers.JSON;
+
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
@@ -27,7 +28,6 @@ public final class Bookmark {
     /** The position and the digest. The state follows as JSON. */
     private static final int HEADER_BYTES = Long.BYTES + Digest128.BYTES;
 
-    private static final ObjectMapper JSON = new ObjectMapper();
     private static final Logger LOG = LoggerFactory.getLogger(Bookmark.class);
 
     private final Store store;

@@ -1,7 +1,8 @@
 package org.steelworks.data.pack;
 
+import static org.steelworks.core.json.Mappers.JSON;
+
 import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -29,7 +30,6 @@ import org.steelworks.data.shard.ShardWriter;
  * itself is not synced. Its lock keeps a second packing out of the folder. Not thread-safe.
  */
 final class PackJournal implements Closeable {
-    private static final ObjectMapper JSON = new ObjectMapper();
     private static final int SEALING_THREADS = 4;
 
     /**

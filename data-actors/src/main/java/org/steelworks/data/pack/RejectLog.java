@@ -1,6 +1,7 @@
 package org.steelworks.data.pack;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
+import static org.steelworks.core.json.Mappers.JSON;
+
 import java.io.BufferedOutputStream;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -19,7 +20,6 @@ import org.steelworks.data.shard.ShardWriter;
 
 /** Keeps every row that became no document: all of them in {@code quarantine.jsonl}, the first ones in memory. */
 final class RejectLog implements AutoCloseable {
-    private static final ObjectMapper JSON = new ObjectMapper();
 
     private final Path file;
     private final List<Reject> first = new ArrayList<>();

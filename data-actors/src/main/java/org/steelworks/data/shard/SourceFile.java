@@ -1,8 +1,9 @@
 package org.steelworks.data.shard;
 
+import static org.steelworks.core.json.Mappers.JSON;
+
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.MappingIterator;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -22,8 +23,6 @@ import org.steelworks.data.shard.format.InvalidShard;
  * </ul>
  */
 public final class SourceFile {
-
-    private static final ObjectMapper JSON = new ObjectMapper();
 
     /** A record of an input file. {@code record} is its line, row or element, from 1. */
     public record Source(String file, long record) {}

@@ -1,7 +1,8 @@
 package org.steelworks.eval.compare;
 
+import static org.steelworks.core.json.Mappers.JSON;
+
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -38,7 +39,6 @@ public record Comparison(
         List<Reason> remarks,
         List<Pair> pairs,
         Map<String, List<String>> members) {
-    private static final ObjectMapper JSON = new ObjectMapper();
 
     public Comparison {
         differences = List.copyOf(differences);

@@ -1,7 +1,8 @@
 package org.steelworks.eval.inference;
 
+import static org.steelworks.core.json.Mappers.JSON;
+
 import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -28,7 +29,6 @@ public record TrainedPrompt(ChatTemplateText template, ObjectNode generation) {
     private static final String EXAMPLES = "examples";
     private static final String FILE = "prompt.json";
     private static final String RECIPE = "recipe.resolved.yaml";
-    private static final ObjectMapper JSON = new ObjectMapper();
 
     /**
      * That of a model; empty where it was not fine-tuned here.

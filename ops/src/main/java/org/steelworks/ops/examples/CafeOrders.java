@@ -1,6 +1,7 @@
 package org.steelworks.ops.examples;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
+import static org.steelworks.core.json.Mappers.JSON;
+
 import java.io.BufferedWriter;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -63,7 +64,6 @@ public final class CafeOrders {
     private static final List<String> CHANGES =
             List.of("Sorry, make that %s.", "Actually, %s instead.", "No wait, %s.", "Oh, change that to %s, please.");
 
-    private final ObjectMapper json = new ObjectMapper();
     private final Set<Order> used = new HashSet<>();
     private final CounterRandom random;
 
@@ -103,7 +103,7 @@ public final class CafeOrders {
             for (int i = 0; i < count; i++) {
                 Order order = next();
                 out.write(
-                        json.createObjectNode().put("prompt", corrected(order)).put("answer", order.json()) + "\n");
+                        JSON.createObjectNode().put("prompt", corrected(order)).put("answer", order.json()) + "\n");
             }
         }
     }

@@ -1,6 +1,7 @@
 package org.steelworks.ops.examples;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
+import static org.steelworks.core.json.Mappers.JSON;
+
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.BufferedWriter;
 import java.io.IOException;
@@ -20,7 +21,6 @@ public final class ChatExamples {
     private static final int PROMPTS = 1000;
     private static final int HELD_OUT = 200;
 
-    private final ObjectMapper json = new ObjectMapper();
     private final ExamBook book = new ExamBook(World.load());
     private final CounterRandom random;
     private final Path folder;
@@ -45,9 +45,9 @@ public final class ChatExamples {
     private void write(String name, int count, BiConsumer<ObjectNode, ExamItem> row) throws IOException {
         try (BufferedWriter out = Files.newBufferedWriter(folder.resolve(name + ".jsonl"))) {
             for (int i = 0; i < count; i++) {
-                ObjectNode node = json.createObjectNode();
+                ObjectNode node = JSON.createObjectNode();
                 row.accept(node, item(name.endsWith("held-out")));
-                out.write(json.writeValueAsString(node));
+                out.write(JSON.writeValueAsString(node));
                 out.write('\n');
             }
         }

@@ -1,7 +1,8 @@
 package org.steelworks.ops.examples;
 
+import static org.steelworks.core.json.Mappers.JSON;
+
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
@@ -43,7 +44,6 @@ public final class QuickstartCorpus {
     private final World world = World.load();
     private final ExamBook book = new ExamBook(world);
     private final Passages passages = new Passages(world);
-    private final ObjectMapper json = new ObjectMapper();
 
     private QuickstartCorpus(long seed) {
         this.seed = seed;
@@ -147,8 +147,8 @@ public final class QuickstartCorpus {
         for (int i = 0; i < GLOSSARIES; i++) {
             lines.add(entry(encyclopaedia.glossary(random), random));
         }
-        lines.add(bytes(json.createObjectNode().put("title", "没有摘要").putNull("summary")));
-        lines.add(bytes(json.createObjectNode()
+        lines.add(bytes(JSON.createObjectNode().put("title", "没有摘要").putNull("summary")));
+        lines.add(bytes(JSON.createObjectNode()
                 .put("title", "章节不是列表")
                 .put("summary", "这一条的章节写成了一个字符串，读的时候应当放进隔离区。")
                 .put("sections", "正文")));
@@ -156,7 +156,7 @@ public final class QuickstartCorpus {
     }
 
     private byte[] entry(Encyclopaedia.Entry entry, CounterRandom random) throws IOException {
-        ObjectNode node = json.createObjectNode();
+        ObjectNode node = JSON.createObjectNode();
         node.put("title", entry.title());
         node.put("summary", entry.summary());
         ArrayNode sections = node.putArray("sections");
@@ -172,7 +172,7 @@ public final class QuickstartCorpus {
     private List<byte[]> conversations(CounterRandom random) throws IOException {
         List<byte[]> lines = new ArrayList<>();
         for (int i = 0; i < DIALOGUES; i++) {
-            ObjectNode node = json.createObjectNode();
+            ObjectNode node = JSON.createObjectNode();
             ArrayNode turns = node.putArray("conversations");
             for (Passages.Turn turn : passages.dialogue(random)) {
                 turns.addObject().put("from", "human").put("value", turn.question());
@@ -245,10 +245,10 @@ public final class QuickstartCorpus {
     }
 
     private byte[] text(String text) throws IOException {
-        return bytes(json.createObjectNode().put("text", text));
+        return bytes(JSON.createObjectNode().put("text", text));
     }
 
     private byte[] bytes(JsonNode node) throws IOException {
-        return json.writeValueAsBytes(node);
+        return JSON.writeValueAsBytes(node);
     }
 }

@@ -1,7 +1,8 @@
 package org.steelworks.ops.examples;
 
+import static org.steelworks.core.json.Mappers.JSON;
+
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
@@ -32,7 +33,7 @@ record World(List<Subject> subjects, List<Category> categories, List<Country> co
 
     static World load() {
         try {
-            return parse(new ObjectMapper().readTree(Resources.bytes(World.class, RESOURCE)));
+            return parse(JSON.readTree(Resources.bytes(World.class, RESOURCE)));
         } catch (IOException e) {
             throw new UncheckedIOException("resource " + RESOURCE + " cannot be read", e);
         }

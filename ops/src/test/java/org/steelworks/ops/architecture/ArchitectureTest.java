@@ -1,6 +1,5 @@
 package org.steelworks.ops.architecture;
 
-import java.nio.file.StandardCopyOption;
 import static com.tngtech.archunit.base.DescribedPredicate.describe;
 import static com.tngtech.archunit.base.DescribedPredicate.not;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
@@ -17,6 +16,7 @@ import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.domain.JavaModifier;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.lang.ArchRule;
+import java.nio.file.StandardCopyOption;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
@@ -34,6 +34,7 @@ class ArchitectureTest {
     private static final String[] PURE = {
         "org.steelworks.core.spec..",
         "org.steelworks.core.id..",
+        "org.steelworks.core.json..",
         "org.steelworks.core.reason..",
         "org.steelworks.core.tensor..",
         "org.steelworks.core.bucket..",
@@ -333,11 +334,15 @@ class ArchitectureTest {
     }
 
     @Test
-void shouldRenameAtomicallyOnlyThroughDisk() {
-check(noClasses().that().doNotHaveFullyQualifiedName("org.steelworks.core.io.Disk").should().accessField(StandardCopyOption.class, "ATOMIC_MOVE"));
-}
+    void shouldRenameAtomicallyOnlyThroughDisk() {
+        check(noClasses()
+                .that()
+                .doNotHaveFullyQualifiedName("org.steelworks.core.io.Disk")
+                .should()
+                .accessField(StandardCopyOption.class, "ATOMIC_MOVE"));
+    }
 
-private void check(ArchRule rule) {
+    private void check(ArchRule rule) {
         rule.check(code);
     }
 

@@ -1,7 +1,8 @@
 package org.steelworks.core.family;
 
+import static org.steelworks.core.json.Mappers.JSON;
+
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -160,7 +161,7 @@ final class RopeConfig {
     static void write(RopeSpec rope, ObjectNode config) {
         config.put(THETA, rope.theta());
         if (rope.scaling() != RopeSpec.Scaling.NONE) {
-            config.set("rope_scaling", new ObjectMapper().valueToTree(rope.scalingKeys()));
+            config.set("rope_scaling", JSON.valueToTree(rope.scalingKeys()));
         }
     }
 }

@@ -1,6 +1,5 @@
 package org.steelworks.core.io;
 
-import java.nio.file.StandardCopyOption;
 import java.io.File;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -8,6 +7,7 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.util.List;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -48,24 +48,24 @@ public final class Disk {
     }
 
     /** Renames a file or folder atomically. An existing file is replaced. Nothing is flushed to the disk. */
-public static Path rename(Path from, Path to) throws IOException {
-return Files.move(from, to, StandardCopyOption.ATOMIC_MOVE);
-}
+    public static Path rename(Path from, Path to) throws IOException {
+        return Files.move(from, to, StandardCopyOption.ATOMIC_MOVE);
+    }
 
-/** Gives a finished file its final name durably. The files in a folder must have been flushed already. */
-public static Path publish(Path temporary, Path target) throws IOException {
-sync(temporary);
-rename(temporary, target);
-sync(target.toAbsolutePath().getParent());
-return target;
-}
+    /** Gives a finished file its final name durably. The files in a folder must have been flushed already. */
+    public static Path publish(Path temporary, Path target) throws IOException {
+        sync(temporary);
+        rename(temporary, target);
+        sync(target.toAbsolutePath().getParent());
+        return target;
+    }
 
-/** Writes a file so that a crash leaves either its old or its new content. Only one writer may use it at a time. */
-public static Path replace(Path file, String text) throws IOException {
-return publish(Files.writeString(file.resolveSibling(file.getFileName() + ".tmp"), text), file);
-}
+    /** Writes a file so that a crash leaves either its old or its new content. Only one writer may use it at a time. */
+    public static Path replace(Path file, String text) throws IOException {
+        return publish(Files.writeString(file.resolveSibling(file.getFileName() + ".tmp"), text), file);
+    }
 
-/** The usable space of a folder's disk. It is unlimited on network file systems that report no size. */
+    /** The usable space of a folder's disk. It is unlimited on network file systems that report no size. */
     public static long freeBytes(Path folder) {
         File disk = folder.toAbsolutePath().toFile();
         return disk.getTotalSpace() == 0 ? Long.MAX_VALUE : disk.getUsableSpace();

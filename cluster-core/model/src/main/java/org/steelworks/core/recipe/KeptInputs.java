@@ -1,7 +1,8 @@
 package org.steelworks.core.recipe;
 
+import static org.steelworks.core.json.Mappers.JSON;
+
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
@@ -37,7 +38,6 @@ public final class KeptInputs {
     private static final String RECIPE = "recipe.resolved.yaml";
     private static final String INIT = "model.init";
     private static final String MODEL_CONFIG = "config.json";
-    private static final ObjectMapper JSON = new ObjectMapper();
     private static final Logger LOG = LoggerFactory.getLogger(KeptInputs.class);
 
     private final Path run;

@@ -1,17 +1,15 @@
 package org.steelworks.data.clean.duplicates;
 
-import org.steelworks.core.io.Disk;
 import java.io.Closeable;
 import java.io.IOException;
-import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.steelworks.core.io.Disk;
 import org.steelworks.data.read.unit.UnitFolder;
 
 /**
@@ -91,5 +89,4 @@ public record SearchFolder(Path root) {
             Disk.sync(root);
         }
     }
-
 }

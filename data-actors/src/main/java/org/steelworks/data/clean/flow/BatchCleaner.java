@@ -1,6 +1,7 @@
 package org.steelworks.data.clean.flow;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
+import static org.steelworks.core.json.Mappers.JSON;
+
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.ByteArrayOutputStream;
 import java.util.ArrayList;
@@ -31,8 +32,6 @@ final class BatchCleaner {
     static final String KEPT = "kept";
     private static final String DROPPED_BY = "dropped_by";
     private static final String TEXT = "text";
-
-    private static final ObjectMapper JSON = new ObjectMapper();
 
     private final String set;
     private final String source;

@@ -1,6 +1,7 @@
 package org.steelworks.data.clean.flow;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
+import static org.steelworks.core.json.Mappers.JSON;
+
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -21,7 +22,6 @@ import org.steelworks.data.read.unit.UnitTally;
 
 /** What is shown of an input set: what its units leave as evidence, and duplicates beside what stays in their place. */
 final class SetEvidence {
-    private static final ObjectMapper JSON = new ObjectMapper();
 
     private final PreparePlan plan;
     private final UnitFolder folder;

@@ -1,7 +1,8 @@
 package org.steelworks.data.clean.flow;
 
+import static org.steelworks.core.json.Mappers.JSON;
+
 import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
@@ -13,7 +14,6 @@ import org.steelworks.data.read.unit.UnitStore;
 
 /** A record in a JSON file of the units' folder, from which a step resumes. It is replaced in one step. */
 record StateFile<T>(UnitFolder folder, String name, Class<T> type) {
-    private static final ObjectMapper JSON = new ObjectMapper();
 
     Optional<T> read() throws IOException {
         Path file = folder.folder().resolve(name);

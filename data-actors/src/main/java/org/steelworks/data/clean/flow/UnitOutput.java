@@ -1,6 +1,7 @@
 package org.steelworks.data.clean.flow;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
+import static org.steelworks.core.json.Mappers.JSON;
+
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
@@ -16,7 +17,6 @@ import org.steelworks.data.read.unit.UnitTally;
 
 /** The files of one unit, written aside and given their names at the end. Not thread-safe. */
 final class UnitOutput {
-    private static final ObjectMapper JSON = new ObjectMapper();
     private static final byte[] NOTHING = {};
 
     private final UnitFolder folder;

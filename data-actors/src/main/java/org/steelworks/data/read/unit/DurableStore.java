@@ -1,6 +1,5 @@
 package org.steelworks.data.read.unit;
 
-import org.steelworks.core.io.Disk;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -9,8 +8,8 @@ import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
+import org.steelworks.core.io.Disk;
 
 /** A local disk, with data and folder entries forced to it. */
 public final class DurableStore implements UnitStore {
@@ -39,5 +38,4 @@ public final class DurableStore implements UnitStore {
             Disk.sync(file.toAbsolutePath().getParent());
         }
     }
-
 }

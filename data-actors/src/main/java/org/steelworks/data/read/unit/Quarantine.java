@@ -1,6 +1,7 @@
 package org.steelworks.data.read.unit;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
+import static org.steelworks.core.json.Mappers.JSON;
+
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import org.steelworks.data.document.Reject;
 
@@ -8,8 +9,6 @@ import org.steelworks.data.document.Reject;
 public final class Quarantine {
     /** Key of the line number, which is counted from the unit's beginning until units are put together. */
     public static final String LINE = "line";
-
-    private static final ObjectMapper JSON = new ObjectMapper();
 
     private Quarantine() {}
 

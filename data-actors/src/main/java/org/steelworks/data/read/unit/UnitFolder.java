@@ -1,15 +1,14 @@
 package org.steelworks.data.read.unit;
 
-import org.steelworks.core.io.Disk;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.steelworks.core.io.Disk;
 
 /**
  * Where the outputs of units lie until all are done: a folder beside the results, removed with the last of them. Each plan

@@ -1,7 +1,8 @@
 package org.steelworks.data.read.unit;
 
+import static org.steelworks.core.json.Mappers.JSON;
+
 import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -20,7 +21,6 @@ import java.util.function.BiConsumer;
  * all outputs. One writer; not thread-safe.
  */
 public final class UnitLedger {
-    private static final ObjectMapper JSON = new ObjectMapper();
 
     private final UnitFolder folder;
     private final UnitStore store;

@@ -1,7 +1,8 @@
 package org.steelworks.ops.cli.client;
 
+import static org.steelworks.core.json.Mappers.JSON;
+
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
 import java.io.InputStream;
@@ -48,7 +49,6 @@ public final class ApiClient {
     private static final int PAGE = 200;
     private static final String KEY = "Idempotency-Key";
     private static final String TOKENS = "/api/v1/tokens";
-    private static final ObjectMapper JSON = new ObjectMapper();
 
     /** Conflicts that another command line avoids, unlike those with a job's state. */
     private static final Set<String> USAGE_CONFLICTS =

@@ -1,6 +1,7 @@
 package org.steelworks.ops.cli.client;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
+import static org.steelworks.core.json.Mappers.JSON;
+
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
@@ -92,9 +93,7 @@ final class ArchiveStream extends InputStream {
 
     private static String field(InputStream body, String name) throws IOException {
         try (body) {
-            return body == null
-                    ? ""
-                    : new ObjectMapper().readTree(body).path(name).asText();
+            return body == null ? "" : JSON.readTree(body).path(name).asText();
         }
     }
 

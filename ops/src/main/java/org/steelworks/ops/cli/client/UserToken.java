@@ -1,11 +1,10 @@
 package org.steelworks.ops.cli.client;
 
-import org.steelworks.core.io.Disk;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
+import org.steelworks.core.io.Disk;
 import org.steelworks.ops.admin.join.Secrets;
 import org.steelworks.ops.cli.console.CommandFailure;
 

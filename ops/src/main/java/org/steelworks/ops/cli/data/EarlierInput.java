@@ -1,8 +1,9 @@
 package org.steelworks.ops.cli.data;
 
+import static org.steelworks.core.json.Mappers.JSON;
+
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -16,7 +17,6 @@ import org.steelworks.data.clean.flow.PrepareSpec;
  * {@code report.json} names its input; where it names only sets, the sets' names are compared.
  */
 final class EarlierInput {
-    private static final ObjectMapper JSON = new ObjectMapper();
 
     private EarlierInput() {}
 

@@ -1,6 +1,7 @@
 package org.steelworks.ops.cli.data;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
+import static org.steelworks.core.json.Mappers.JSON;
+
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -136,7 +137,6 @@ public final class PackCommand implements Callable<Integer> {
     /** The report is stored beside the shards until they are uploaded, so that a repeated command only has to finish the upload. */
     private void packToS3(S3Url url) throws IOException {
 
-        ObjectMapper mapper = new ObjectMapper();
         PackReport report;
         try (S3Output output = new S3Output(url);
                 S3Arguments.Progress progress = new S3Arguments.Progress(spec, "uploading")) {
@@ -155,14 +155,14 @@ public final class PackCommand implements Callable<Integer> {
                 spec.commandLine()
                         .getErr()
                         .println("resuming the upload of the shards that this command packed earlier");
-                report = mapper.readValue(stored.toFile(), PackReport.class);
+                report = JSON.readValue(stored.toFile(), PackReport.class);
             } else {
                 if (Files.exists(output.path().resolve(ShardIndex.FILE))) {
                     // a kill left shards without a record of what made them
                     output.clear();
                 }
                 report = pack(packSpec);
-                Disk.sync(Files.write(stored, mapper.writeValueAsBytes(report)));
+                Disk.sync(Files.write(stored, JSON.writeValueAsBytes(report)));
             }
             output.publishFolder(command, progress);
         }

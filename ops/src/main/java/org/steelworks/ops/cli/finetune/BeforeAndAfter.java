@@ -1,7 +1,8 @@
 package org.steelworks.ops.cli.finetune;
 
+import static org.steelworks.core.json.Mappers.JSON;
+
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.BufferedReader;
@@ -30,7 +31,6 @@ record BeforeAndAfter(
         List<ExampleSplit.Question> questions,
         HeldOutAnswers before,
         HeldOutAnswers after) {
-    private static final ObjectMapper JSON = new ObjectMapper();
     private static final int TEXT_COLUMNS = 200;
 
     /** Takes the scores from the run's first and last validation. */

@@ -1,6 +1,7 @@
 package org.steelworks.ops.cli.finetune;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
+import static org.steelworks.core.json.Mappers.JSON;
+
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.io.Writer;
@@ -33,7 +34,6 @@ record DocumentSplit(Path folder, long leftOut) {
     static final String TRAIN_SHARDS = "train-shards";
     static final String HELD_OUT_SHARDS = "held-out-shards";
 
-    private static final ObjectMapper JSON = new ObjectMapper();
     private static final int SEQUENCE = 256;
     private static final int SHORT_SEQUENCE = 64;
 

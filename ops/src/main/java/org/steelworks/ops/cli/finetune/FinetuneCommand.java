@@ -1,7 +1,8 @@
 package org.steelworks.ops.cli.finetune;
 
+import static org.steelworks.core.json.Mappers.JSON;
+
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -60,7 +61,6 @@ import picocli.CommandLine.Spec;
         },
         mixinStandardHelpOptions = true)
 public final class FinetuneCommand implements Callable<Integer> {
-    private static final ObjectMapper JSON = new ObjectMapper();
     static final String THINKING = "data.thinking=";
     private static final List<String> CLUSTER_OPTIONS = List.of("--cluster", "--token-file", "--ca");
 

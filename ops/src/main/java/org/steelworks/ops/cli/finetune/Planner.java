@@ -1,6 +1,7 @@
 package org.steelworks.ops.cli.finetune;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
+import static org.steelworks.core.json.Mappers.JSON;
+
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -319,7 +320,7 @@ final class Planner implements FinetuneRule.Machine {
                     .with("grpo.kl", 0.0);
             draft = builtIn
                     ? draft.with("grpo.reward.name", request.reward().get(0))
-                    : draft.with("grpo.reward.command", new ObjectMapper().valueToTree(request.reward()));
+                    : draft.with("grpo.reward.command", JSON.valueToTree(request.reward()));
         }
     }
 

@@ -1,7 +1,8 @@
 package org.steelworks.ops.cli.model;
 
+import static org.steelworks.core.json.Mappers.JSON;
+
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
@@ -44,7 +45,6 @@ import picocli.CommandLine.Spec;
                     + " for an sft recipe. After an interruption, run the same command to resume."
         })
 public final class SampleCommand implements Callable<Integer> {
-    private static final ObjectMapper JSON = new ObjectMapper();
     private static final String SETTINGS = "sample.json";
     private static final String RIGHT = "right.jsonl";
 

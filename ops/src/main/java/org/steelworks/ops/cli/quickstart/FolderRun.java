@@ -1,6 +1,7 @@
 package org.steelworks.ops.cli.quickstart;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
+import static org.steelworks.core.json.Mappers.JSON;
+
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -37,7 +38,6 @@ import org.steelworks.ops.run.files.RunRecipes;
 final class FolderRun {
     static final long DEFAULT_SEED = 3407;
 
-    private static final ObjectMapper JSON = new ObjectMapper();
     private static final Pattern SEED = Pattern.compile("(?m)^  seed: (-?\\d+)");
 
     private final Path dir;

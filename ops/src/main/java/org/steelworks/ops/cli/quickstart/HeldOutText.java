@@ -1,6 +1,7 @@
 package org.steelworks.ops.cli.quickstart;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
+import static org.steelworks.core.json.Mappers.JSON;
+
 import java.io.BufferedOutputStream;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -14,7 +15,6 @@ import java.util.List;
  * documents as a whole, and the ends of long ones. A text that is a single document is therefore split too.
  */
 public final class HeldOutText {
-    private static final ObjectMapper JSON = new ObjectMapper();
     private static final double MOST_SHARE = 0.05;
     /** Enough for a stable loss, and little enough to validate often. */
     private static final double MOST_BYTES = 50_000;

@@ -1,6 +1,7 @@
 package org.steelworks.ops.cli.quickstart;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
+import static org.steelworks.core.json.Mappers.JSON;
+
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -22,7 +23,6 @@ import java.util.stream.Stream;
  */
 record Opening(List<String> prompts, String question) {
     private static final int PROMPTS = 3;
-    private static final ObjectMapper JSON = new ObjectMapper();
     /** As far as a clause goes, or else as eight characters do. */
     private static final Pattern CHINESE = Pattern.compile("\\p{IsHan}{4,8}");
 

@@ -1,11 +1,11 @@
 package org.steelworks.ops.cli.quickstart;
 
-import org.steelworks.core.io.Disk;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Locale;
 import java.util.regex.Pattern;
+import org.steelworks.core.io.Disk;
 import org.steelworks.core.recipe.ModelConfigReader;
 import org.steelworks.core.spec.FeedForwardSpec;
 import org.steelworks.core.spec.ModelSpec;

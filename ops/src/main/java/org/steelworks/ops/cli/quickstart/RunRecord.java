@@ -1,7 +1,8 @@
 package org.steelworks.ops.cli.quickstart;
 
+import static org.steelworks.core.json.Mappers.JSON;
+
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -32,7 +33,6 @@ record RunRecord(
         List<Double> recoveries,
         double seconds,
         NavigableMap<Long, Double> validations) {
-    private static final ObjectMapper JSON = new ObjectMapper();
 
     RunRecord {
         recoveries = List.copyOf(recoveries);

@@ -1,11 +1,9 @@
 package org.steelworks.ops.cli.quickstart;
 
-import org.steelworks.core.io.Disk;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
@@ -15,6 +13,7 @@ import java.util.concurrent.CompletionException;
 import org.steelworks.checkpoint.catalog.CheckpointFolder;
 import org.steelworks.checkpoint.huggingface.ModelCard;
 import org.steelworks.checkpoint.huggingface.ModelExport;
+import org.steelworks.core.io.Disk;
 import org.steelworks.core.tensor.DType;
 import org.steelworks.data.clean.actor.PrepareRun;
 import org.steelworks.data.clean.flow.PrepareReport;
@@ -150,5 +149,4 @@ final class Stages {
         times.put("total", elapsed());
         return Disk.replace(dir.resolve("summary.json"), summary.toPrettyString() + "\n");
     }
-
 }

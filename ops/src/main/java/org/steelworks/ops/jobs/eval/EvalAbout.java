@@ -1,9 +1,10 @@
 package org.steelworks.ops.jobs.eval;
 
+import static org.steelworks.core.json.Mappers.JSON;
+
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonMappingException;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -23,7 +24,6 @@ record EvalAbout(
         Map<String, String> device,
         Map<String, Long> samples,
         @JsonInclude(JsonInclude.Include.NON_EMPTY) Map<String, Integer> batches) {
-    private static final ObjectMapper JSON = new ObjectMapper();
 
     EvalAbout {
         samples = new LinkedHashMap<>(samples);

@@ -1,16 +1,11 @@
 package org.steelworks.ops.jobs.eval;
 
-import static java.nio.file.StandardOpenOption.CREATE;
-import static java.nio.file.StandardOpenOption.SYNC;
-import static java.nio.file.StandardOpenOption.TRUNCATE_EXISTING;
-
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.node.TextNode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -158,5 +153,4 @@ final class EvalFolder {
                 && Files.getLastModifiedTime(newest.get()).toMillis() >= beganMs()
                 && !Files.exists(results().resolve(SampleJournal.FOLDER).resolve(about.identity() + ".jsonl"));
     }
-
 }

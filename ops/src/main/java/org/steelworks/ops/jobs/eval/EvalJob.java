@@ -1,8 +1,9 @@
 package org.steelworks.ops.jobs.eval;
 
+import static org.steelworks.core.json.Mappers.JSON;
+
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -38,8 +39,6 @@ import org.steelworks.ops.run.scores.NextCheckpoint;
  */
 public final class EvalJob extends ProcessPoolJob {
     private static final long CHOOSE_NS = Duration.ofSeconds(2).toNanos();
-
-    private static final ObjectMapper JSON = new ObjectMapper();
 
     private record Said(String line) implements Message {}
 

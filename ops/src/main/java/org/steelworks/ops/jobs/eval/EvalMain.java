@@ -1,7 +1,8 @@
 package org.steelworks.ops.jobs.eval;
 
+import static org.steelworks.core.json.Mappers.JSON;
+
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.BufferedReader;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
@@ -50,7 +51,6 @@ public final class EvalMain {
     static final String PUBLISHED = "published ";
 
     private static final Logger LOG = LoggerFactory.getLogger(EvalMain.class);
-    private static final ObjectMapper JSON = new ObjectMapper();
 
     /**
      * The first line.

@@ -1,7 +1,8 @@
 package org.steelworks.ops.jobs.eval;
 
+import static org.steelworks.core.json.Mappers.JSON;
+
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -17,7 +18,6 @@ public final class EvalScores {
     /** Folder of results in a job's folder. */
     static final String FOLDER = "results";
 
-    private static final ObjectMapper JSON = new ObjectMapper();
     private static final String FILTER = ",none";
 
     private EvalScores() {}

@@ -1,6 +1,7 @@
 package org.steelworks.ops.jobs.eval;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
+import static org.steelworks.core.json.Mappers.JSON;
+
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.IntBuffer;
@@ -20,7 +21,6 @@ import org.steelworks.ops.run.finetune.ReferenceScorer;
  */
 record ReferenceWork(String source, String model, ReferenceScorer.Settings settings, int pairBytes) {
     private static final String PREFIX = "reference ";
-    private static final ObjectMapper JSON = new ObjectMapper();
 
     /** Empty for the recipe of an evaluation or a verification. */
     static Optional<ReferenceWork> read(String recipe) throws IOException {

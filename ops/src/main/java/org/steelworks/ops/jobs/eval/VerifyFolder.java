@@ -1,8 +1,8 @@
 package org.steelworks.ops.jobs.eval;
 
-import org.steelworks.core.io.Disk;
+import static org.steelworks.core.json.Mappers.JSON;
+
 import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.TextNode;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import org.steelworks.core.id.JobId;
+import org.steelworks.core.io.Disk;
 import org.steelworks.core.recipe.Overrides;
 import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.spec.VerificationSpec;
@@ -26,7 +27,6 @@ import org.steelworks.ops.run.replay.VerifiedPart;
 public final class VerifyFolder {
     private static final String PINNED = "verification.yaml";
     private static final String VERDICTS = "verification.json";
-    private static final ObjectMapper JSON = new ObjectMapper();
 
     /** @param identity of what was verified, see {@link LedgerReplay#identity} */
     private record Verdicts(String identity, List<VerifiedPart> parts) {}

@@ -1,6 +1,7 @@
 package org.steelworks.ops.jobs.eval;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
+import static org.steelworks.core.json.Mappers.JSON;
+
 import java.io.IOException;
 import java.time.Clock;
 import java.util.HashMap;
@@ -31,8 +32,6 @@ import org.steelworks.ops.run.replay.VerifyTracker;
 public final class VerifyJob extends ProcessPoolJob {
     /** What an order calls its steps. */
     private static final String STEPS = "steps";
-
-    private static final ObjectMapper JSON = new ObjectMapper();
 
     private final VerifyFolder folder;
     private final VerifyTracker book;

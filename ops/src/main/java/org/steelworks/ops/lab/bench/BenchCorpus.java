@@ -1,8 +1,9 @@
 package org.steelworks.ops.lab.bench;
 
+import static org.steelworks.core.json.Mappers.JSON;
+
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.BufferedOutputStream;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -23,7 +24,6 @@ import org.steelworks.ops.examples.QuickstartCorpus;
  * @param documents lines
  */
 public record BenchCorpus(Path file, long bytes, long documents) {
-    private static final ObjectMapper JSON = new ObjectMapper();
 
     /** The corpus of a file of the user. */
     public static BenchCorpus of(Path file) throws IOException {

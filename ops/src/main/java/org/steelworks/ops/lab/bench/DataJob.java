@@ -1,7 +1,8 @@
 package org.steelworks.ops.lab.bench;
 
+import static org.steelworks.core.json.Mappers.JSON;
+
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -99,7 +100,7 @@ interface DataJob {
                     folder,
                     folder.resolve("python.log"));
             double wholeSeconds = (System.nanoTime() - startNs) / 1e9;
-            JsonNode told = new ObjectMapper().readTree(child.lastLine());
+            JsonNode told = JSON.readTree(child.lastLine());
             double seconds = whole ? wholeSeconds : told.path("seconds").asDouble();
             return new Run(seconds, child.largestPeak(), output.in(out));
         };

@@ -1,7 +1,8 @@
 package org.steelworks.ops.lab.bench;
 
+import static org.steelworks.core.json.Mappers.JSON;
+
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -27,7 +28,6 @@ import org.steelworks.data.shard.ShardFile;
  * @param of what an item is, in the plural
  */
 record DataOutput(String of, List<Digest128> items) {
-    private static final ObjectMapper JSON = new ObjectMapper();
 
     DataOutput {
         items = List.copyOf(items);

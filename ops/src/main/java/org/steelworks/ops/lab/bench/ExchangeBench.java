@@ -1,7 +1,8 @@
 package org.steelworks.ops.lab.bench;
 
+import static org.steelworks.core.json.Mappers.JSON;
+
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -34,7 +35,6 @@ import org.steelworks.ops.platform.machine.WorkerJvm;
  * @param rounds timed rounds; six hundred more are run before them: the compilers of the JVM take that long for what is done a few times in a round
  */
 public record ExchangeBench(int mebibytes, int members, int rounds) {
-    private static final ObjectMapper JSON = new ObjectMapper();
     private static final int WARM_UP = 600;
     private static final int HEAP_MB = 256;
     private static final int HIDDEN = 64;

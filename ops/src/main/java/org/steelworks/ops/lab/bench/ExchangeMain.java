@@ -1,7 +1,8 @@
 package org.steelworks.ops.lab.bench;
 
+import static org.steelworks.core.json.Mappers.JSON;
+
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -13,7 +14,6 @@ import org.steelworks.core.recipe.ModelConfigReader;
 
 /** One member of {@link ExchangeBench}: prints its measurement as JSON and ends. */
 public final class ExchangeMain {
-    private static final ObjectMapper JSON = new ObjectMapper();
 
     private ExchangeMain() {}
 

@@ -1,7 +1,8 @@
 package org.steelworks.ops.lab.bench;
 
+import static org.steelworks.core.json.Mappers.JSON;
+
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.node.TextNode;
@@ -32,7 +33,6 @@ public record ModelTuningBench(
         TorchBaseline baseline,
         int pairs,
         Consumer<String> progress) {
-    private static final ObjectMapper JSON = new ObjectMapper();
     private static final int SEQUENCE_LENGTH = 512;
     private static final int MICRO_BATCH = 4;
     private static final int BATCH = 8;

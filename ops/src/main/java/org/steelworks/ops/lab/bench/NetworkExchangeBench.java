@@ -1,7 +1,8 @@
 package org.steelworks.ops.lab.bench;
 
+import static org.steelworks.core.json.Mappers.JSON;
+
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
@@ -22,7 +23,6 @@ import org.steelworks.ops.platform.machine.WorkerJvm;
  * @param baseline null for none
  */
 public record NetworkExchangeBench(ExchangeBench bench, TorchBaseline baseline, int pairs, Consumer<String> progress) {
-    private static final ObjectMapper JSON = new ObjectMapper();
     private static final int WARM_UP = 30;
     /** Each lab machine has its own ports. */
     private static final int DATA_PORT = 7711;

@@ -1,7 +1,8 @@
 package org.steelworks.ops.lab.bench;
 
+import static org.steelworks.core.json.Mappers.JSON;
+
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
@@ -19,7 +20,6 @@ import java.util.stream.IntStream;
 
 /** Asks a server for what is measured. No two prompts begin alike, but those of one question. */
 final class ServeClient {
-    private static final ObjectMapper JSON = new ObjectMapper();
     private static final int LETTERS = 4;
     private static final int NEVER = -100;
 

@@ -1,7 +1,8 @@
 package org.steelworks.ops.lab.bench;
 
+import static org.steelworks.core.json.Mappers.JSON;
+
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -20,7 +21,6 @@ import org.steelworks.core.spec.TrainSpec;
  * @param script {@code bench/torch_baseline.py}, or one that understands the same options
  */
 public record TorchBaseline(String python, Path script) {
-    private static final ObjectMapper JSON = new ObjectMapper();
     /** Both first losses are of the same weights and rows in fp32, so only the order of sums differs. */
     private static final double LOSS_TOLERANCE = 1e-3;
 

@@ -1,7 +1,8 @@
 package org.steelworks.ops.lab.drill;
 
+import static org.steelworks.core.json.Mappers.JSON;
+
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -11,7 +12,6 @@ import org.steelworks.ops.run.curves.MetricsTail;
 
 /** When each step of a run was first seen in its metrics. Used by one thread. */
 public final class StepClock {
-    private static final ObjectMapper JSON = new ObjectMapper();
 
     /**
      * A step as it was seen.

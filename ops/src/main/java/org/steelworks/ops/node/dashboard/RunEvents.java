@@ -1,7 +1,8 @@
 package org.steelworks.ops.node.dashboard;
 
+import static org.steelworks.core.json.Mappers.JSON;
+
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.channels.Channels;
@@ -24,7 +25,6 @@ import org.steelworks.ops.run.files.ReasonJson;
 /** What happened to a run: the newest from the board, what is older from the end of its {@code events.jsonl}. */
 final class RunEvents {
     private static final int TAIL_BYTES = 64 << 10;
-    private static final ObjectMapper JSON = new ObjectMapper();
 
     private RunEvents() {}
 

@@ -1,7 +1,8 @@
 package org.steelworks.ops.node.http;
 
+import static org.steelworks.core.json.Mappers.JSON;
+
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
@@ -9,7 +10,6 @@ import java.util.Set;
 
 /** The body of a request, a JSON object. What is wrong with it is refused with the field's name. */
 record JsonBody(JsonNode object) {
-    private static final ObjectMapper JSON = new ObjectMapper();
 
     static JsonBody of(Call call) {
         try {

@@ -1,6 +1,7 @@
 package org.steelworks.ops.node.http;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
+import static org.steelworks.core.json.Mappers.JSON;
+
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -30,7 +31,6 @@ final class RunRoutes {
     private static final int LOG_LIMIT = 1 << 20;
     private static final int LINE_LIMIT = 64 << 10;
     private static final Duration LOOK_AGAIN = Duration.ofMillis(250);
-    private static final ObjectMapper JSON = new ObjectMapper();
 
     private final JobClient jobs;
     private final RunCurves curves;

@@ -1,7 +1,8 @@
 package org.steelworks.ops.node.metrics;
 
+import static org.steelworks.core.json.Mappers.JSON;
+
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.dataformat.yaml.YAMLMapper;
 import java.io.IOException;
 import java.io.RandomAccessFile;
@@ -22,7 +23,6 @@ public final class OperatorCounts {
     /** What stands for the reading of raw records. */
     public static final String READ = "read";
 
-    private static final ObjectMapper JSON = new ObjectMapper();
     private static final YAMLMapper YAML = new YAMLMapper();
     private static final int MAX_READ = 8 << 20;
 

@@ -1,16 +1,15 @@
 package org.steelworks.ops.node.process;
 
-import java.util.stream.Collectors;
-import org.steelworks.core.io.Disk;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
+import org.steelworks.core.io.Disk;
 
 /**
  * The processes of a node's slots, so that its next life waits for those of this one. A line is {@code slot pid start};

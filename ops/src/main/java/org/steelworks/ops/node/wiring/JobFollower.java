@@ -1,7 +1,8 @@
 package org.steelworks.ops.node.wiring;
 
+import static org.steelworks.core.json.Mappers.JSON;
+
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.io.UncheckedIOException;
@@ -21,8 +22,6 @@ public final class JobFollower {
     private static final long POLL_MS = 100;
     /** About 2,000 steps. */
     private static final int EARLIER_BYTES = 512 << 10;
-
-    private static final ObjectMapper JSON = new ObjectMapper();
 
     /** What is told, on the caller's thread. */
     public interface Listener {

@@ -1,7 +1,8 @@
 package org.steelworks.ops.platform.child;
 
+import static org.steelworks.core.json.Mappers.JSON;
+
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Path;
@@ -19,8 +20,7 @@ record WarmUp() {
                     throw new IllegalStateException("the recipe has no model");
                 })
                 .read("{kind: verify, verify: {run: run}}", "warm-up", Path.of("/"), Overrides.none());
-        ObjectMapper json = new ObjectMapper();
-        JsonNode objective = json.readTree(json.writeValueAsString(RecipeReader.objective(RunKind.DPO, List.of())));
+        JsonNode objective = JSON.readTree(JSON.writeValueAsString(RecipeReader.objective(RunKind.DPO, List.of())));
         new TaskCodec().write(OutputStream.nullOutputStream(), new TaskMessage.Result(List.of(recipe, objective)));
         LoggerFactory.getLogger(WarmUp.class).debug("The task process is ready");
     }

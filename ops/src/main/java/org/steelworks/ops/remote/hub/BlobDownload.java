@@ -1,6 +1,5 @@
 package org.steelworks.ops.remote.hub;
 
-import org.steelworks.core.io.Disk;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -8,7 +7,6 @@ import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.security.DigestInputStream;
 import java.security.MessageDigest;
@@ -17,6 +15,7 @@ import java.util.HexFormat;
 import java.util.Optional;
 import java.util.function.LongConsumer;
 import org.steelworks.core.hub.HubException;
+import org.steelworks.core.io.Disk;
 import org.steelworks.ops.remote.hub.HubHttp.Response;
 import org.steelworks.ops.remote.hub.HubHttp.Transient;
 

@@ -1,8 +1,9 @@
 package org.steelworks.ops.remote.hub;
 
+import static org.steelworks.core.json.Mappers.JSON;
+
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.Comparator;
@@ -18,7 +19,6 @@ import org.steelworks.ops.remote.hub.HubHttp.Transient;
 
 /** One commit of a repository, as the hub describes it. Not thread-safe. */
 final class RemoteCommit {
-    private static final ObjectMapper JSON = new ObjectMapper();
     /** A listing of 100,000 files, the most that a repository may have, is smaller. */
     private static final int MAX_LISTING_BYTES = 32 << 20;
 

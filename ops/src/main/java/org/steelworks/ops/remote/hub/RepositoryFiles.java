@@ -1,7 +1,8 @@
 package org.steelworks.ops.remote.hub;
 
+import static org.steelworks.core.json.Mappers.JSON;
+
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -68,7 +69,7 @@ public final class RepositoryFiles {
         }
         Set<String> names = new TreeSet<>();
         try {
-            JsonNode index = new ObjectMapper().readTree(snapshot.resolve(INDEX).toFile());
+            JsonNode index = JSON.readTree(snapshot.resolve(INDEX).toFile());
             index.path("weight_map").forEach(file -> names.add(file.asText()));
         } catch (IOException e) {
             throw badIndex("cannot be read as JSON");

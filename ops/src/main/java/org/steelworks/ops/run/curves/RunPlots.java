@@ -1,11 +1,10 @@
 package org.steelworks.ops.run.curves;
 
-import org.steelworks.core.io.Disk;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.util.List;
+import org.steelworks.core.io.Disk;
 
 /**
  * Writes {@code loss.svg}, {@code learning_rate.svg} and, once there is any, {@code validation_loss.svg} of a run, each

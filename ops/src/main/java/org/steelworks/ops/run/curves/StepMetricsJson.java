@@ -1,7 +1,8 @@
 package org.steelworks.ops.run.curves;
 
+import static org.steelworks.core.json.Mappers.JSON;
+
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
@@ -23,8 +24,6 @@ public final class StepMetricsJson {
     public static final String VALIDATION_REWARD_BEFORE = "validation_reward_before";
 
     private static final byte[] VALIDATION = "\"validation_".getBytes(StandardCharsets.US_ASCII);
-
-    private static final ObjectMapper JSON = new ObjectMapper();
 
     private StepMetricsJson() {}
 

@@ -1,8 +1,9 @@
 package org.steelworks.ops.run.export;
 
+import static org.steelworks.core.json.Mappers.JSON;
+
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.nio.file.FileVisitResult;
 import java.nio.file.Files;
@@ -30,7 +31,6 @@ import org.steelworks.eval.inference.ModelFolder;
  * Which weights a file is about, their digest in it says.
  */
 final class ModelScores {
-    private static final ObjectMapper JSON = new ObjectMapper();
     /** Results lie in OUT/MODEL: so deep below a folder beside OUT. */
     private static final int DEPTH = 3;
 

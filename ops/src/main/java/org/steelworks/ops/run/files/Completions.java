@@ -1,8 +1,9 @@
 package org.steelworks.ops.run.files;
 
+import static org.steelworks.core.json.Mappers.JSON;
+
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -21,7 +22,6 @@ import java.util.TreeMap;
  * @param shown some of those that were asked for, in order
  */
 public record Completions(long step, Map<String, Integer> counts, List<Answer> shown) {
-    private static final ObjectMapper JSON = new ObjectMapper();
 
     /** One answer. */
     public record Answer(

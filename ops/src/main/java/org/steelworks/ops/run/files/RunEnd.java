@@ -1,8 +1,9 @@
 package org.steelworks.ops.run.files;
 
+import static org.steelworks.core.json.Mappers.JSON;
+
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -14,7 +15,6 @@ import java.util.Optional;
 /** Looks whether a run still trains, for whoever only has its folder. Reads the ends of its files. */
 public final class RunEnd {
     private static final int END_BYTES = 1 << 16;
-    private static final ObjectMapper JSON = new ObjectMapper();
 
     private RunEnd() {}
 

@@ -1,8 +1,9 @@
 package org.steelworks.ops.run.files;
 
+import static org.steelworks.core.json.Mappers.JSON;
+
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.CharConversionException;
 import java.io.IOException;
@@ -20,7 +21,6 @@ final class ShardChecks {
     static final long NONE = -1;
 
     private static final int VERSION = 1;
-    private static final ObjectMapper JSON = new ObjectMapper();
 
     /** For each shard, the last step that was recorded before its last good check began. */
     final List<Long> checkedAfter = new ArrayList<>();

@@ -1,8 +1,9 @@
 package org.steelworks.ops.run.finetune;
 
+import static org.steelworks.core.json.Mappers.JSON;
+
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -46,7 +47,6 @@ public final class TuningRun {
     public static final String REFERENCE_STEP = "reference.step";
 
     private static final String FILE = "rows.json";
-    private static final ObjectMapper JSON = new ObjectMapper();
 
     /**
      * What is kept of the making; paths as they were found.

@@ -5,7 +5,6 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -90,9 +89,7 @@ final class ForkFolder {
             }
             throw e;
         }
-        Disk.rename(
-                unfinished.resolve(StepLedgerFile.FILE),
-                dir.resolve(StepLedgerFile.FILE));
+        Disk.rename(unfinished.resolve(StepLedgerFile.FILE), dir.resolve(StepLedgerFile.FILE));
         Disk.sync(dir);
         Disk.delete(unfinished);
     }

@@ -1,7 +1,8 @@
 package org.steelworks.ops.run.inputs;
 
+import static org.steelworks.core.json.Mappers.JSON;
+
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
@@ -54,7 +55,6 @@ public final class InputResolver {
     /** The folder of a recipe whose relative paths must not exist. */
     public static final Path NO_FOLDER = Path.of("/nonexistent");
 
-    private static final ObjectMapper JSON = new ObjectMapper();
     private static final String ROWS = "examples/rows.json";
     private static final String PROMPT = "examples/prompt.json";
     /** A checkpoint, the folder of checkpoints, and the run. */

@@ -1,8 +1,9 @@
 package org.steelworks.ops.run.scores;
 
+import static org.steelworks.core.json.Mappers.JSON;
+
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
@@ -29,8 +30,6 @@ public final class ScoresFile {
 
     /** As much of its end as is read: about forty thousand scores. */
     private static final int MOST_BYTES = 8 << 20;
-
-    private static final ObjectMapper JSON = new ObjectMapper();
 
     private ScoresFile() {}
 

@@ -1,7 +1,8 @@
 package org.steelworks.ops.transfer.mirror;
 
+import static org.steelworks.core.json.Mappers.JSON;
+
 import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -17,7 +18,6 @@ import org.steelworks.checkpoint.store.DirectoryStore;
  */
 record MirrorMark(UUID owner, Source source) {
     static final String FILE = "mirror.owner.json";
-    private static final ObjectMapper JSON = new ObjectMapper();
 
     /** The state of the mirror that was restored, and its newest intact checkpoint. */
     record Source(UUID writer, long revision, long step) {}

@@ -1,8 +1,9 @@
 package org.steelworks.ops.transfer.mirror;
 
+import static org.steelworks.core.json.Mappers.JSON;
+
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.Map;
@@ -19,8 +20,6 @@ record MirrorStore(S3Storage storage, S3Url url) {
     static final String INDEX = "mirror.json";
     /** A million steps take about 50 KB. */
     private static final int MAX_INDEX_BYTES = 16 << 20;
-
-    private static final ObjectMapper JSON = new ObjectMapper();
 
     /** @param etag null if the index is not stored yet */
     record Version(MirrorIndex index, String etag) {}

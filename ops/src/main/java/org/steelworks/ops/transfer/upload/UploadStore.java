@@ -1,6 +1,5 @@
 package org.steelworks.ops.transfer.upload;
 
-import org.steelworks.core.io.Disk;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.channels.FileChannel;
@@ -8,7 +7,6 @@ import java.nio.channels.FileLock;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.time.Clock;
 import java.time.Instant;
@@ -20,6 +18,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.steelworks.checkpoint.store.DirectoryStore;
+import org.steelworks.core.io.Disk;
 import org.steelworks.ops.platform.machine.ByteSize;
 import org.steelworks.ops.run.files.UploadId;
 import org.steelworks.ops.transfer.upload.UploadManifest.Entry;

@@ -1,0 +1,2 @@
+/** The JSON mapper that the modules share. */
+package org.steelworks.core.json;
