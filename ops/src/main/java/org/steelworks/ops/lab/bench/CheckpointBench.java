@@ -1,6 +1,5 @@
 package org.steelworks.ops.lab.bench;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
@@ -35,34 +34,29 @@ public record CheckpointBench(BenchModel model, TorchBaseline baseline, int pair
     public ObjectNode run(Path folder) throws IOException {
         ParameterTable table = ParameterTable.of(model.spec());
         FlatVectors weights = FlatVectors.initial(table, SEED);
-        List<Double> ours = new ArrayList<>();
-        List<Double> theirs = new ArrayList<>();
-        List<Double> ratios = new ArrayList<>();
-        long bytes = 0;
-        for (int pair = 1; pair <= pairs; pair++) {
+        List<Long> sizes = new ArrayList<>();
+        PairedRuns<Double> runs = new PairedRuns<>("%.2f s"::formatted);
+        List<Double> ours = runs.add("steel", () -> {
             long startNs = System.nanoTime();
-            bytes = write(weights, folder.resolve("checkpoints"), pair);
-            double seconds = (System.nanoTime() - startNs) / 1e9;
-            ours.add(seconds);
-            progress.accept("pair %d of %d: steel %.2f s".formatted(pair, pairs, seconds));
-            if (baseline != null) {
-                List<String> arguments = new ArrayList<>(List.of("--case", "save"));
-                arguments.addAll(model.arguments());
-                JsonNode saved = baseline.run(arguments, Map.of("TMPDIR", folder.toString()), folder);
-                theirs.add(saved.path("seconds").asDouble());
-                ratios.add(saved.path("seconds").asDouble() / seconds);
-                progress.accept("pair %d of %d: torch.save %.2f s"
-                        .formatted(pair, pairs, saved.path("seconds").asDouble()));
-            }
-        }
+            sizes.add(write(weights, folder.resolve("checkpoints"), sizes.size() + 1L));
+            return (System.nanoTime() - startNs) / 1e9;
+        });
+        List<Double> theirs = runs.addIf(baseline != null, "torch.save", () -> {
+            List<String> arguments = new ArrayList<>(List.of("--case", "save"));
+            arguments.addAll(model.arguments());
+            return baseline.run(arguments, Map.of("TMPDIR", folder.toString()), folder)
+                    .path("seconds")
+                    .asDouble();
+        });
+        runs.run(pairs, progress);
         ObjectNode report = JsonNodeFactory.instance.objectNode();
         report.put("bench", "checkpoint").put("parameters", table.elements()).put("pairs", pairs);
-        ObjectNode steel = report.putObject("steel").put("bytes", bytes);
+        ObjectNode steel = report.putObject("steel").put("bytes", sizes.get(pairs - 1));
         Figures.put(steel, "seconds", Median.of(ours));
         if (baseline != null) {
             ObjectNode save = report.putObject("baselines").putObject("torch.save");
             Figures.put(save, "seconds", Median.of(theirs));
-            Figures.put(save, "ratio", Median.of(ratios));
+            Figures.put(save, "ratio", Median.ofRatios(theirs, ours, Double::doubleValue));
         }
         return report;
     }

@@ -163,26 +163,19 @@ public final class DataComparison {
     public ObjectNode run(Path folder) throws IOException {
         Map<String, List<DataJob.Run>> runs = new LinkedHashMap<>();
         double megabytes = corpus.bytes() / 1e6;
-        for (int pair = 1; pair <= pairs; pair++) {
-            for (Map.Entry<String, DataJob> job : jobs.entrySet()) {
-                String name = job.getKey();
-                Path own = Files.createDirectories(folder.resolve(name));
-                DataJob.Run run = job.getValue().run(own);
-                Disk.delete(own);
-                runs.computeIfAbsent(name, of -> new ArrayList<>()).add(run);
-                Optional<String> difference = difference(run, runs);
-                if (difference.isPresent() && isOurs(name)) {
-                    throw new BenchFailure(name + " " + difference.get() + "; please report it with the corpus");
-                }
-                progress.accept("pair %d of %d: %s %.2f MB/s%s"
-                        .formatted(
-                                pair,
-                                pairs,
-                                name.replace('_', ' '),
-                                megabytes / run.seconds(),
-                                difference.map(text -> ", " + text).orElse("")));
+        PairedRuns<DataJob.Run> paired = new PairedRuns<>(run -> "%.2f MB/s".formatted(megabytes / run.seconds())
+                + difference(run, runs).map(text -> ", " + text).orElse(""));
+        jobs.forEach((name, job) -> runs.put(name, paired.add(name.replace('_', ' '), () -> {
+            Path own = Files.createDirectories(folder.resolve(name));
+            DataJob.Run run = job.run(own);
+            Disk.delete(own);
+            Optional<String> difference = runs.get(STEEL).isEmpty() ? Optional.empty() : difference(run, runs);
+            if (difference.isPresent() && isOurs(name)) {
+                throw new BenchFailure(name + " " + difference.get() + "; please report it with the corpus");
             }
-        }
+            return run;
+        })));
+        paired.run(pairs, progress);
         ObjectNode report = JsonNodeFactory.instance.objectNode();
         report.put("bench", bench).put("pairs", pairs);
         report.put("megabytes", Figures.round(megabytes)).put("documents", corpus.documents());
@@ -217,11 +210,10 @@ public final class DataComparison {
         if (!difference.isEmpty()) {
             made.put("difference", difference);
         }
-        List<Double> ratios = new ArrayList<>();
-        for (int i = 0; i < pairs; i++) {
-            double longer = of.get(i).seconds() / runs.get(STEEL).get(i).seconds();
-            ratios.add(isOurs(name) ? 1 / longer : longer);
+        if (isOurs(name)) {
+            Figures.put(node, "speed_up", Median.ofRatios(runs.get(STEEL), of, DataJob.Run::seconds));
+        } else {
+            Figures.put(node, "ratio", Median.ofRatios(of, runs.get(STEEL), DataJob.Run::seconds));
         }
-        Figures.put(node, isOurs(name) ? "speed_up" : "ratio", Median.of(ratios));
     }
 }

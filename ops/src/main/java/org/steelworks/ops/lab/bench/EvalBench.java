@@ -63,19 +63,16 @@ public record EvalBench(
         Path model = UntrainedFolder.write(spec, folder);
         Path exam = Files.createDirectories(folder.resolve("exam"));
         InventedExam.write(exam, EXAMPLES, questions, UntrainedFolder.SEED);
-        List<Sample> ours = new ArrayList<>();
-        List<Sample> theirs = new ArrayList<>();
-        double difference = 0;
         // the first round is compiled as it runs
         ask(model, exam);
-        for (int pair = 1; pair <= pairs; pair++) {
-            ours.add(ask(model, exam));
-            say(pair, "steel", ours);
-            if (baseline != null) {
-                theirs.add(baselineSample(model, exam, folder));
-                say(pair, RIVAL, theirs);
-                difference = Math.max(difference, difference(ours.get(pair - 1).scores, theirs.get(pair - 1).scores));
-            }
+        PairedRuns<Sample> runs = new PairedRuns<>(sample -> "%.0f ms per question, %.0f ms of CPU time"
+                .formatted(1e3 * sample.seconds / questions, 1e3 * sample.processor / questions));
+        List<Sample> ours = runs.add("steel", () -> ask(model, exam));
+        List<Sample> theirs = runs.addIf(baseline != null, RIVAL, () -> baselineSample(model, exam, folder));
+        runs.run(pairs, progress);
+        double difference = 0;
+        for (int i = 0; i < theirs.size(); i++) {
+            difference = Math.max(difference, difference(ours.get(i).scores, theirs.get(i).scores));
         }
         ObjectNode report = JsonNodeFactory.instance.objectNode();
         report.put("bench", "eval").put("threads", threads).put("pairs", pairs);
@@ -174,12 +171,6 @@ public record EvalBench(
             largest = Math.max(largest, difference);
         }
         return largest;
-    }
-
-    private void say(int pair, String who, List<Sample> samples) {
-        Sample last = samples.get(samples.size() - 1);
-        progress.accept("pair %d of %d: %s %.0f ms per question, %.0f ms of CPU time"
-                .formatted(pair, pairs, who, 1e3 * last.seconds / questions, 1e3 * last.processor / questions));
     }
 
     private void put(ObjectNode node, List<Sample> samples) {

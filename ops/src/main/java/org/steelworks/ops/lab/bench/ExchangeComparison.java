@@ -4,7 +4,6 @@ import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
@@ -24,35 +23,21 @@ public record ExchangeComparison(ExchangeBench bench, TorchBaseline baseline, in
 
     /** Measures; a minute or so. */
     public ObjectNode run(Path folder) throws IOException {
-        List<Double> ours = new ArrayList<>();
-        List<Double> gloo = new ArrayList<>();
-        List<Double> ratios = new ArrayList<>();
-        long bytes = 0;
-        for (int pair = 1; pair <= pairs; pair++) {
-            ExchangeBench.Sample sample = bench.run(folder);
-            bytes = sample.bytes();
-            ours.add(sample.gigabytesPerSecond());
-            progress.accept("pair %d of %d: steel %.2f GB/s".formatted(pair, pairs, sample.gigabytesPerSecond()));
-            if (baseline != null) {
-                double rate = baseline.run(
-                                List.of("--case", "allreduce", "--mb", Integer.toString(bench.mebibytes())),
-                                Map.of(),
-                                folder)
-                        .path("gb_per_second")
-                        .asDouble();
-                gloo.add(rate);
-                ratios.add(sample.gigabytesPerSecond() / rate);
-                progress.accept("pair %d of %d: gloo %.2f GB/s".formatted(pair, pairs, rate));
-            }
-        }
+        PairedRuns<Double> runs = new PairedRuns<>("%.2f GB/s"::formatted);
+        List<Double> ours = runs.add("steel", () -> bench.run(folder).gigabytesPerSecond());
+        List<String> arguments = List.of("--case", "allreduce", "--mb", Integer.toString(bench.mebibytes()));
+        List<Double> gloo = runs.addIf(baseline != null, "gloo", () -> baseline.run(arguments, Map.of(), folder)
+                .path("gb_per_second")
+                .asDouble());
+        runs.run(pairs, progress);
         ObjectNode report = JsonNodeFactory.instance.objectNode();
-        report.put("bench", "allreduce").put("workers", bench.members()).put("bytes", bytes);
+        report.put("bench", "allreduce").put("workers", bench.members()).put("bytes", bench.bytes());
         report.put("pairs", pairs).put("rounds", bench.rounds());
         Figures.put(report.putObject("steel"), "gb_per_second", Median.of(ours));
         if (baseline != null) {
             ObjectNode theirs = report.putObject("baselines").putObject("gloo");
             Figures.put(theirs, "gb_per_second", Median.of(gloo));
-            Figures.put(theirs, "ratio", Median.of(ratios));
+            Figures.put(theirs, "ratio", Median.ofRatios(ours, gloo, Double::doubleValue));
         }
         return report;
     }

@@ -53,26 +53,23 @@ public record GenerateBench(
 
     /** Measures; the model is made once, every pair begins with an empty cache. */
     public ObjectNode run(Path folder) throws IOException {
-        List<Sample> ours = new ArrayList<>();
-        List<Sample> eager = new ArrayList<>();
-        List<Sample> transformers = new ArrayList<>();
+
         Optional<TorchBaseline> library = library(folder);
         Path exported = library.isEmpty() ? null : UntrainedFolder.write(spec(), folder);
         try (LanguageModel loaded = LanguageModel.untrained(spec(), SEED, null, ModelDevice.cpu(threads))) {
             write(loaded);
-            for (int pair = 1; pair <= pairs; pair++) {
-                ours.add(write(loaded));
-                say(pair, "steel", ours);
-                if (baseline != null) {
-                    eager.add(baselineSample(folder));
-                    say(pair, "torch", eager);
-                }
-                if (library.isPresent()) {
-                    transformers.add(librarySample(library.get(), exported, folder));
-                    say(pair, TRANSFORMERS, transformers);
-                }
-            }
+            PairedRuns<Sample> runs = new PairedRuns<>(
+                    sample -> "prefills %.0f and decodes %.1f tokens/s".formatted(sample.prefill, sample.decode));
+            List<Sample> ours = runs.add("steel", () -> write(loaded));
+            List<Sample> eager = runs.addIf(baseline != null, "torch", () -> baselineSample(folder));
+            List<Sample> transformers =
+                    runs.addIf(library.isPresent(), TRANSFORMERS, () -> librarySample(library.get(), exported, folder));
+            runs.run(pairs, progress);
+            return report(ours, eager, transformers);
         }
+    }
+
+    private ObjectNode report(List<Sample> ours, List<Sample> eager, List<Sample> transformers) {
         ObjectNode report = JsonNodeFactory.instance.objectNode();
         report.put("bench", "generate").put("threads", threads).put("pairs", pairs);
         report.put("prompt_tokens", model.sequence())
@@ -161,12 +158,6 @@ public record GenerateBench(
         return new Sample(
                 measured.path("prefill_tokens_per_second").asDouble(),
                 measured.path("decode_tokens_per_second").asDouble());
-    }
-
-    private void say(int pair, String who, List<Sample> samples) {
-        Sample last = samples.get(samples.size() - 1);
-        progress.accept("pair %d of %d: %s prefills %.0f and decodes %.1f tokens/s"
-                .formatted(pair, pairs, who, last.prefill, last.decode));
     }
 
     private static void put(ObjectNode node, List<Sample> samples) {

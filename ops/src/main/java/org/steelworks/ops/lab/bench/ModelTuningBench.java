@@ -69,25 +69,25 @@ public record ModelTuningBench(
         long tokens = writeRows(training.rows(recipe, folder), rows);
         progress.accept("running steel plan");
         JsonNode plan = training.plan(recipe, folder);
-        List<Sample> ours = new ArrayList<>();
-        List<Sample> theirs = new ArrayList<>();
-        for (int pair = 1; pair <= pairs; pair++) {
-            progress.accept("pair %d of %d: running steel train".formatted(pair, pairs));
+        progress.accept("running steel train");
+        double[] firstLoss = new double[1];
+        PairedRuns<Sample> runs = new PairedRuns<>(sample -> "trains on %.1f tokens/s".formatted(sample.rate));
+        List<Sample> ours = runs.add("steel", () -> {
             long beganNs = System.nanoTime();
             SteelTraining.Run run = training.run(recipe, folder);
-            ours.add(new Sample(
+            firstLoss[0] = run.firstLoss();
+            return new Sample(
                     tokens / run.sumOfLater("seconds"),
                     run.process().largestPeak() / MEBI,
                     run.process().allPeaks() / MEBI,
-                    (System.nanoTime() - beganNs) / 1e9));
-            if (baseline != null) {
-                progress.accept("pair %d of %d: running transformers".formatted(pair, pairs));
-                JsonNode measured =
-                        baseline.tune(model, rank, rows, threads, MICRO_BATCH, BATCH, run.firstLoss(), folder);
-                double peak = measured.path("peak_rss_mb").asDouble();
-                theirs.add(new Sample(tokens / measured.path("seconds").asDouble(), peak, peak, Double.NaN));
-            }
-        }
+                    (System.nanoTime() - beganNs) / 1e9);
+        });
+        List<Sample> theirs = runs.addIf(baseline != null, "transformers", () -> {
+            JsonNode measured = baseline.tune(model, rank, rows, threads, MICRO_BATCH, BATCH, firstLoss[0], folder);
+            double peak = measured.path("peak_rss_mb").asDouble();
+            return new Sample(tokens / measured.path("seconds").asDouble(), peak, peak, Double.NaN);
+        });
+        runs.run(pairs, progress);
         return report(plan, tokens, ours, theirs);
     }
 

@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
@@ -29,40 +30,26 @@ public record NetworkExchangeBench(ExchangeBench bench, TorchBaseline baseline, 
 
     private static final int GLOO_PORT = 29500;
 
-    /** The figures of one form of our exchange, for each pair. */
-    private record Series(String name, List<String> flags, List<Double> rates, List<Double> cpu) {
-        Series(String name, String... flags) {
-            this(name, List.of(flags), new ArrayList<>(), new ArrayList<>());
-        }
-    }
-
     public ObjectNode run(Path folder) throws IOException {
         Path key =
                 Files.writeString(folder.resolve("data.key"), UUID.randomUUID().toString());
-        List<Series> forms = List.of(new Series("plain"), new Series("encrypted", "-Dsteel.aeron.key-file=" + key));
-        List<Double> gloo = new ArrayList<>();
+
         try (Lab lab = new Lab(folder.resolve("lab"))) {
             for (int member = 0; member < bench.members(); member++) {
                 lab.add();
             }
-            for (int pair = 1; pair <= pairs; pair++) {
-                for (Series form : forms) {
-                    ExchangeBench.Sample sample = ours(lab, form.flags, folder);
-                    form.rates.add(sample.gigabytesPerSecond());
-                    form.cpu.add(sample.cpuSecondsPerGigabyte(bench.members()));
-                    say(pair, form.name, sample.gigabytesPerSecond());
-                }
-                if (baseline != null) {
-                    gloo.add(gloo(lab, folder));
-                    say(pair, "gloo", gloo.get(pair - 1));
-                }
-            }
+            PairedRuns<ExchangeBench.Sample> runs =
+                    new PairedRuns<>(sample -> "%.2f GB/s".formatted(sample.gigabytesPerSecond()));
+            Map<String, List<ExchangeBench.Sample>> modes = new LinkedHashMap<>();
+            modes.put("plain", runs.add("plain", () -> ours(lab, List.of(), folder)));
+            modes.put(
+                    "encrypted",
+                    runs.add("encrypted", () -> ours(lab, List.of("-Dsteel.aeron.key-file=" + key), folder)));
+            List<Double> gloo =
+                    baseline == null ? List.of() : runs.add("gloo", () -> gloo(lab, folder), "%.2f GB/s"::formatted);
+            runs.run(pairs, progress);
+            return report(modes, gloo);
         }
-        return report(forms, gloo);
-    }
-
-    private void say(int pair, String name, double rate) {
-        progress.accept("pair %d of %d: %s %.2f GB/s".formatted(pair, pairs, name, rate));
     }
 
     private ExchangeBench.Sample ours(Lab lab, List<String> settings, Path folder) throws IOException {
@@ -102,26 +89,31 @@ public record NetworkExchangeBench(ExchangeBench bench, TorchBaseline baseline, 
         return lab.on(member + 1, new ProcessBuilder(command)).command();
     }
 
-    private ObjectNode report(List<Series> forms, List<Double> gloo) {
+    private ObjectNode report(Map<String, List<ExchangeBench.Sample>> modes, List<Double> gloo) {
         ObjectNode report = JsonNodeFactory.instance.objectNode();
         report.put("bench", "allreduce").put("machines", bench.members()).put("bytes", bench.bytes());
         report.put("pairs", pairs).put("rounds", bench.rounds());
         ObjectNode steel = report.putObject("steel");
-        for (Series form : forms) {
-            Figures.put(steel, form.name + "_gb_per_second", Median.of(form.rates));
-            Figures.put(steel, form.name + "_cpu_seconds_per_gb", Median.of(form.cpu));
-        }
         if (!gloo.isEmpty()) {
-            ObjectNode theirs = report.putObject("baselines").putObject("gloo");
-            Figures.put(theirs, "gb_per_second", Median.of(gloo));
-            for (Series form : forms) {
-                List<Double> ratios = new ArrayList<>();
-                for (int pair = 0; pair < pairs; pair++) {
-                    ratios.add(form.rates.get(pair) / gloo.get(pair));
-                }
-                Figures.put(theirs, form.name + "_ratio", Median.of(ratios));
-            }
+            Figures.put(report.withObject("/baselines/gloo"), "gb_per_second", Median.of(gloo));
         }
+        modes.forEach((name, samples) -> {
+            List<Double> rates = samples.stream()
+                    .map(ExchangeBench.Sample::gigabytesPerSecond)
+                    .toList();
+            Figures.put(steel, name + "_gb_per_second", Median.of(rates));
+            Figures.put(
+                    steel,
+                    name + "_cpu_seconds_per_gb",
+                    samples,
+                    sample -> sample.cpuSecondsPerGigabyte(bench.members()));
+            if (!gloo.isEmpty()) {
+                Figures.put(
+                        report.withObject("/baselines/gloo"),
+                        name + "_ratio",
+                        Median.ofRatios(rates, gloo, Double::doubleValue));
+            }
+        });
         return report;
     }
 }

@@ -65,24 +65,25 @@ public record RolloutBench(
         Path model = UntrainedFolder.write(spec, folder);
         List<String> rivals = new ArrayList<>(RIVALS);
         rivals.retainAll(baseline == null ? Set.of() : baseline.programs(folder));
-        List<Sample> ours = new ArrayList<>();
+        List<Sample> ours;
         Map<String, List<Sample>> theirs = new LinkedHashMap<>();
         try (LanguageModel loaded = LanguageModel.untrained(spec, SEED, null, ModelDevice.cpu(threads))) {
             write(loaded);
-            for (int pair = 1; pair <= pairs; pair++) {
-                ours.add(write(loaded));
-                say(pair, "steel", ours);
-                for (String rival : rivals) {
+            PairedRuns<Sample> runs =
+                    new PairedRuns<>(sample -> "generates %.1f tokens/s, %.1f ms of CPU time per token"
+                            .formatted(rate(sample), processorMs(sample)));
+            ours = runs.add("steel", () -> write(loaded));
+            for (String rival : rivals) {
+                theirs.put(rival, runs.add(rival, () -> {
                     JsonNode seconds = baseline.generate(
                                     rival, model, threads, PROMPT, newTokens, List.of(answers), folder)
                             .path(Integer.toString(answers));
-                    List<Sample> samples = theirs.computeIfAbsent(rival, name -> new ArrayList<>());
-                    samples.add(new Sample(
+                    return new Sample(
                             seconds.path("all").asDouble(),
-                            seconds.path("processor").asDouble()));
-                    say(pair, rival, samples);
-                }
+                            seconds.path("processor").asDouble());
+                }));
             }
+            runs.run(pairs, progress);
         }
         ObjectNode report = JsonNodeFactory.instance.objectNode();
         report.put("bench", "rollout").put("threads", threads).put("pairs", pairs);
@@ -165,12 +166,6 @@ public record RolloutBench(
         node.put("written_tokens_per_second", Figures.round(tokens / run.sumOfLater("seconds")));
         node.put("peak_mib", Math.round(run.process().largestPeak() / MEBI));
         node.put("planned_mib", Math.round(plan.at("/memory_per_worker/total").asLong() / MEBI));
-    }
-
-    private void say(int pair, String who, List<Sample> samples) {
-        Sample last = samples.get(samples.size() - 1);
-        progress.accept("pair %d of %d: %s generates %.1f tokens/s, %.1f ms of CPU time per token"
-                .formatted(pair, pairs, who, rate(last), processorMs(last)));
     }
 
     private double rate(Sample sample) {

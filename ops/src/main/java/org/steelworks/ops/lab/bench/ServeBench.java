@@ -64,8 +64,8 @@ public record ServeBench(
     /** Measures; both servers run to the end of all pairs. */
     public ObjectNode run(Path folder) throws IOException {
         Path model = UntrainedFolder.write(spec, folder);
-        List<Sample> ours = new ArrayList<>();
-        List<Double> laterLetters = new ArrayList<>();
+        List<Sample> ours;
+        List<Double> laterLetters;
         Map<String, List<Sample>> theirs = new LinkedHashMap<>();
         List<String> rivals = new ArrayList<>(RIVALS);
         rivals.retainAll(baseline == null ? Set.of() : baseline.programs(folder));
@@ -79,16 +79,18 @@ public record ServeBench(
                 many.write(MANY, PROMPT, newTokens);
             }
             one.letters(QUESTION);
-            for (int pair = 1; pair <= pairs; pair++) {
-                ours.add(new Sample(one.write(1, PROMPT, 1), answers(alone, one, 1), answers(shared, many, MANY)));
-                say(pair, "steel", ours);
-                for (String rival : rivals) {
-                    List<Sample> samples = theirs.computeIfAbsent(rival, name -> new ArrayList<>());
-                    samples.add(baselineSample(rival, model, folder));
-                    say(pair, rival, samples);
-                }
-                laterLetters.add(laterLetter(one));
+            PairedRuns<Sample> runs = new PairedRuns<>(sample ->
+                    "sends the first token after %.0f ms, generates %.1f tokens/s for one client and %.1f for eight"
+                            .formatted(1e3 * sample.first, sample.one.rate(), sample.many.rate()));
+            ours = runs.add(
+                    "steel",
+                    () -> new Sample(one.write(1, PROMPT, 1), answers(alone, one, 1), answers(shared, many, MANY)));
+            for (String rival : rivals) {
+                theirs.put(rival, runs.add(rival, () -> baselineSample(rival, model, folder)));
             }
+            laterLetters =
+                    runs.add("steel", () -> laterLetter(one), "scores a cached prompt in %.2f of the time"::formatted);
+            runs.run(pairs, progress);
         }
         ObjectNode report = JsonNodeFactory.instance.objectNode();
         report.put("bench", "serve").put("threads", threads).put("pairs", pairs);
@@ -141,13 +143,6 @@ public record ServeBench(
                 texts * newTokens,
                 measured.path("all").asDouble(),
                 measured.path("processor").asDouble());
-    }
-
-    private void say(int pair, String who, List<Sample> samples) {
-        Sample last = samples.get(samples.size() - 1);
-        progress.accept(
-                "pair %d of %d: %s sends the first token after %.0f ms, generates %.1f tokens/s for one client and %.1f for eight"
-                        .formatted(pair, pairs, who, 1e3 * last.first, last.one.rate(), last.many.rate()));
     }
 
     private static void put(ObjectNode node, List<Sample> samples) {

@@ -25,9 +25,9 @@ public final class TrainComparison {
     private final List<Baseline> rivals;
     private final int pairs;
     private final Consumer<String> progress;
-    private final List<TrainBench.Sample> ours = new ArrayList<>();
+    private List<TrainBench.Sample> ours = List.of();
     private final Map<Baseline, List<JsonNode>> theirs = new EnumMap<>(Baseline.class);
-    private final List<Double> gemm = new ArrayList<>();
+    private List<Double> gemm = List.of();
 
     /** @param baseline null for none */
     public TrainComparison(
@@ -42,22 +42,16 @@ public final class TrainComparison {
     /** Measures; minutes. */
     public ObjectNode run(Path folder) throws IOException {
         bench.prepare(folder);
-        for (int pair = 1; pair <= pairs; pair++) {
-            String which = "pair " + pair + " of " + pairs + ": ";
-            TrainBench.Sample sample = bench.run(folder);
-            ours.add(sample);
-            progress.accept(which + "steel " + Math.round(sample.tokensPerSecond()) + " tokens/s");
-            for (Baseline rival : rivals) {
-                JsonNode measured = baseline.train(bench, rival, folder);
-                theirs.computeIfAbsent(rival, r -> new ArrayList<>()).add(measured);
-                progress.accept(which + rival.key() + " "
-                        + Math.round(measured.path("tokens_per_second").asDouble()) + " tokens/s");
-            }
-            if (baseline != null) {
-                gemm.add(largestProduct(folder));
-                progress.accept(which + "matrix products " + Math.round(gemm.get(gemm.size() - 1)) + " GFLOP/s");
-            }
+        PairedRuns<JsonNode> runs = new PairedRuns<>(
+                result -> Math.round(result.path("tokens_per_second").asDouble()) + " tokens/s");
+        ours = runs.add("steel", () -> bench.run(folder), sample -> Math.round(sample.tokensPerSecond()) + " tokens/s");
+        for (Baseline rival : rivals) {
+            theirs.put(rival, runs.add(rival.key(), () -> baseline.train(bench, rival, folder)));
         }
+        if (baseline != null) {
+            gemm = runs.add("matrix products", () -> largestProduct(folder), rate -> Math.round(rate) + " GFLOP/s");
+        }
+        runs.run(pairs, progress);
         return report();
     }
 

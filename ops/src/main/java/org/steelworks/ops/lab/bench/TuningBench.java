@@ -6,7 +6,6 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.function.Consumer;
@@ -63,20 +62,17 @@ public record TuningBench(
         if (beside) {
             Files.writeString(folder.resolve("rows.jsonl"), training().rows(alone, folder));
         }
-        List<Sample> single = new ArrayList<>();
-        List<Sample> packed = new ArrayList<>();
-        List<Sample> theirs = new ArrayList<>();
-        for (int pair = 1; pair <= pairs; pair++) {
+        double[] firstLoss = new double[1];
+        PairedRuns<Sample> runs = new PairedRuns<>(sample -> "trains on %.1f tokens/s".formatted(sample.rate));
+        List<Sample> single = runs.add("steel", () -> {
             SteelTraining.Run run = training().run(alone, folder);
-            single.add(sample(run));
-            say(pair, "steel", single);
-            packed.add(sample(training().run(apart, folder)));
-            say(pair, "steel with packing: apart", packed);
-            if (beside) {
-                theirs.add(baselineSample(folder, run.firstLoss()));
-                say(pair, RIVAL, theirs);
-            }
-        }
+            firstLoss[0] = run.firstLoss();
+            return sample(run);
+        });
+        List<Sample> packed =
+                runs.add("steel with packing: apart", () -> sample(training().run(apart, folder)));
+        List<Sample> theirs = runs.addIf(beside, RIVAL, () -> baselineSample(folder, firstLoss[0]));
+        runs.run(pairs, progress);
         ObjectNode report = JsonNodeFactory.instance.objectNode();
         report.put("bench", "sft").put("threads", threads).put("pairs", pairs);
         report.put("parameters", ParameterTable.of(spec).elements());
@@ -155,11 +151,6 @@ public record TuningBench(
         return new Sample(
                 measured.path("learnt_tokens_per_second").asDouble(),
                 measured.path("peak_rss_mb").asDouble());
-    }
-
-    private void say(int pair, String who, List<Sample> samples) {
-        progress.accept("pair %d of %d: %s trains on %.1f tokens/s"
-                .formatted(pair, pairs, who, samples.get(samples.size() - 1).rate));
     }
 
     private static void put(ObjectNode node, List<Sample> samples) {
