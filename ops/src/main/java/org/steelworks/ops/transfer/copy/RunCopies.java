@@ -49,6 +49,7 @@ import org.steelworks.ops.transfer.copy.CopyProtocol.Read;
 import org.steelworks.ops.transfer.copy.CopyProtocol.Store;
 import org.steelworks.ops.transfer.copy.CopyProtocol.Stored;
 import org.steelworks.ops.transfer.copy.CopyProtocol.ToHost;
+import org.steelworks.ops.transfer.range.FileRanges;
 
 /**
  * What the workers of this node have of runs that another machine coordinates: the starting model and the buckets that they hold, copied
@@ -263,7 +264,7 @@ public final class RunCopies {
         Path file = checkpoints(saved.run()).resolve(name);
         return host(saved.run())
                 .thenCompose(host -> UploadWatchdog.upload(
-                        FileIO.fromPath(file, RunFilesHost.CHUNK_BYTES),
+                        FileIO.fromPath(file, FileRanges.CHUNK_BYTES),
                         STALL,
                         bytes -> AskPattern.<ToHost, Stored>ask(
                                 host,

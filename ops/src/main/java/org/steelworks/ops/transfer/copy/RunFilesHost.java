@@ -4,7 +4,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Optional;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.DispatcherSelector;
@@ -13,12 +12,9 @@ import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.actor.typed.javadsl.Receive;
 import org.apache.pekko.actor.typed.receptionist.Receptionist;
-import org.apache.pekko.japi.Pair;
 import org.apache.pekko.stream.IOResult;
 import org.apache.pekko.stream.javadsl.FileIO;
-import org.apache.pekko.stream.javadsl.Source;
 import org.apache.pekko.stream.javadsl.StreamRefs;
-import org.apache.pekko.util.ByteString;
 import org.steelworks.core.id.RunId;
 import org.steelworks.core.io.Disk;
 import org.steelworks.core.io.Futures;
@@ -30,14 +26,13 @@ import org.steelworks.ops.transfer.copy.CopyProtocol.Read;
 import org.steelworks.ops.transfer.copy.CopyProtocol.Store;
 import org.steelworks.ops.transfer.copy.CopyProtocol.Stored;
 import org.steelworks.ops.transfer.copy.CopyProtocol.ToHost;
+import org.steelworks.ops.transfer.range.FileRanges;
 
 /**
  * Gives the files of one run to nodes that have workers of it, and keeps their parts of checkpoints where the run's are. Looks
  * into folders: spawn on the blocking dispatcher.
  */
 public final class RunFilesHost extends AbstractBehavior<RunFilesHost.Command> {
-    /** Bytes of a stream's element: a frame of the control link carries it whole. */
-    static final int CHUNK_BYTES = 64 << 10;
 
     private static final String UNFINISHED = ".part";
 
@@ -97,27 +92,15 @@ public final class RunFilesHost extends AbstractBehavior<RunFilesHost.Command> {
     private Content content(Read asked) {
         try {
             Path file = resolve(asked.place(), asked.file());
-            long bytes = Math.max(0, Math.min(asked.length(), Files.size(file) - asked.offset()));
+            long bytes = FileRanges.length(Files.size(file), asked.offset(), asked.length());
             return new Content(
                     bytes,
-                    range(file, asked.offset(), bytes)
+                    FileRanges.stream(file, asked.offset(), bytes)
                             .runWith(StreamRefs.sourceRef(), getContext().getSystem()),
                     "");
         } catch (IOException e) {
             return new Content(0, null, Futures.message(e));
         }
-    }
-
-    private static Source<ByteString, ?> range(Path file, long offset, long bytes) {
-        return FileIO.fromPath(file, CHUNK_BYTES, offset)
-                .statefulMap(
-                        () -> bytes,
-                        (Long left, ByteString chunk) -> {
-                            ByteString part = chunk.take((int) Math.min(left, chunk.size()));
-                            return Pair.create(left - part.size(), part);
-                        },
-                        left -> Optional.<ByteString>empty())
-                .takeWhile(ByteString::nonEmpty);
     }
 
     private void store(Store asked) {
@@ -157,10 +140,6 @@ public final class RunFilesHost extends AbstractBehavior<RunFilesHost.Command> {
         if (root == null) {
             throw new IOException("the run does not start from a model file");
         }
-        Path path = root.resolve(name).normalize();
-        if (!path.startsWith(root.normalize())) {
-            throw new IOException("'" + name + "' leaves the folder of the run");
-        }
-        return path;
+        return FileRanges.resolve(root, name);
     }
 }

@@ -20,6 +20,7 @@ import org.steelworks.core.io.Disk;
 import org.steelworks.core.spec.RunKind;
 import org.steelworks.ops.run.files.FolderLock;
 import org.steelworks.ops.run.files.UploadId;
+import org.steelworks.ops.transfer.range.FileRanges;
 import org.steelworks.ops.transfer.standby.StandbyProtocol.Change;
 import org.steelworks.ops.transfer.standby.StandbyProtocol.FileFacts;
 import org.steelworks.ops.transfer.standby.StandbyProtocol.Piece;
@@ -143,28 +144,20 @@ final class JobsFolder implements Source {
             if (from > channel.size() || !before(channel, from).equals(before)) {
                 return new Piece(new byte[0], true, "");
             }
-            ByteBuffer bytes = ByteBuffer.allocate((int) Math.min(PIECE, channel.size() - from));
-            fill(channel, bytes, from);
-            return new Piece(bytes.array(), false, "");
+            return new Piece(FileRanges.read(channel, from, PIECE), false, "");
         }
     }
 
     /** Digest of what is before a place of a file, as far as it is compared. */
     static String before(FileChannel channel, long from) throws IOException {
-        ByteBuffer bytes = ByteBuffer.allocate((int) Math.min(COMPARED, from));
-        fill(channel, bytes, from - bytes.capacity());
-        return Digest128.of(bytes.flip()).hex();
-    }
-
-    private static void fill(FileChannel channel, ByteBuffer bytes, long from) throws IOException {
-        if (!Disk.read(channel, bytes, from)) {
-            throw new IOException("became shorter while it was read");
-        }
+        int length = (int) Math.min(COMPARED, from);
+        return Digest128.of(ByteBuffer.wrap(FileRanges.read(channel, from - length, length)))
+                .hex();
     }
 
     private Path resolve(String name) throws IOException {
-        Path path = dir.resolve(name).normalize();
-        if (!path.startsWith(dir) || path.equals(dir)) {
+        Path path = FileRanges.resolve(dir, name);
+        if (path.equals(dir)) {
             throw new IOException("'" + name + "' leaves the folder of the jobs");
         }
         return path;

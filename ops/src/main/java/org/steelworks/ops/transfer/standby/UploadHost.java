@@ -2,7 +2,6 @@ package org.steelworks.ops.transfer.standby;
 
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.util.HashMap;
 import java.util.Map;
@@ -20,6 +19,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.steelworks.core.io.Daemons;
 import org.steelworks.ops.run.files.UploadId;
+import org.steelworks.ops.transfer.range.FileRanges;
 import org.steelworks.ops.transfer.standby.StandbyProtocol.Piece;
 import org.steelworks.ops.transfer.standby.UploadProtocol.Fetch;
 import org.steelworks.ops.transfer.standby.UploadProtocol.Fetched;
@@ -121,8 +121,7 @@ public final class UploadHost extends AbstractBehavior<ToHost> {
 
     private Piece piece(Read read) {
         try (FileChannel file = FileChannel.open(store.file(read.upload(), read.path()))) {
-            return new Piece(
-                    Channels.newInputStream(file.position(read.from())).readNBytes(JobsFolder.PIECE), false, "");
+            return new Piece(FileRanges.read(file, read.from(), JobsFolder.PIECE), false, "");
         } catch (IOException e) {
             return new Piece(new byte[0], false, e.toString());
         }
