@@ -21,31 +21,34 @@ import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
 
 /**
- * Collects what the members wrote for one step and publishes it once all of it is there and ledger and metrics are
- * durable through that step. One per run, one save at a time; every {@link Begin} is answered exactly once, with {@link
- * Published}, {@link Failed} or {@link Abandoned}. A failed save leaves the published checkpoints as they were; the next one is tried at its
- * schedule. Messages of a step that is not being saved are dropped and counted, except that groups may come before their
- * {@link Begin}: those of one step to come are kept.
+ * Collects the bucket groups that members wrote for a step and publishes them as a checkpoint. Publication waits until
+ * all groups have arrived and the ledger and metrics are durable through that step.
  *
- * <p>A save has no time limit here. The coordinator abandons one whose parts will not come.
+ * <p>Each run has one keeper, which handles one save at a time. Every {@link Begin} gets exactly one reply:
+ * {@link Published}, {@link Failed} or {@link Abandoned}. A failed save leaves published checkpoints unchanged, and the
+ * next save runs on schedule.
+ *
+ * <p>Groups may arrive before their {@link Begin}, so those of one future step are buffered. Other messages for a step
+ * that is not being saved are dropped and counted. Saves have no timeout here: the coordinator abandons a save whose
+ * parts will not arrive.
  *
  * <p>States: idle → collecting ({@code Begin}) → waiting for the ledger (last group) → idle (published or failed).
  *
- * <p>Blocks on the disk: spawn on the blocking dispatcher.
+ * <p>This actor blocks on disk I/O. Spawn it on the blocking dispatcher.
  */
 public final class CheckpointKeeper extends AbstractBehavior<CheckpointKeeper.Command> {
-    /** Members whose groups are kept before their save begins. */
+    /** The maximum number of groups buffered before their save begins, at one per member. */
     static final int MAX_EARLY_GROUPS = 4096;
 
     public sealed interface Command {}
 
     /**
-     * A save begins.
+     * Starts a save.
      *
-     * @param generation in which the members write; groups of another one are dropped
-     * @param facts what the checkpoint will say of itself
-     * @param members who will send a group; those without a primary bucket send none
-     * @param timed whether it is a checkpoint of {@code checkpoint.every_minutes}
+     * @param generation the generation in which the members write; groups of other generations are dropped
+     * @param facts the checkpoint's metadata
+     * @param members the members that will send a group, which excludes those without a primary bucket
+     * @param timed whether {@code checkpoint.every_minutes} triggered the save
      */
     public record Begin(
             long generation, CheckpointFacts facts, Set<String> members, boolean timed, ActorRef<Answer> replyTo)
@@ -61,7 +64,7 @@ public final class CheckpointKeeper extends AbstractBehavior<CheckpointKeeper.Co
     /** A member could not write its buckets. */
     public record PartFailed(long generation, long step, String member, String reason) implements Command {}
 
-    /** The save is given up, such as by a new generation. */
+    /** Cancels a save, for example because a new generation has started. */
     public record Abandon(long step, String reason) implements Command {}
 
     private record LedgerDurable(Save save, long through) implements Command {}
@@ -73,10 +76,10 @@ public final class CheckpointKeeper extends AbstractBehavior<CheckpointKeeper.Co
     }
 
     /**
-     * The checkpoint is there and survives a power cut.
+     * The checkpoint is published and durable.
      *
-     * @param deleted steps that retention let go
-     * @param notes sentences for the run's events
+     * @param deleted the steps whose checkpoints the retention policy deleted
+     * @param notes messages for the run's event log
      */
     public record Published(long step, String folder, long bytes, List<Long> deleted, List<String> notes)
             implements Answer {
@@ -86,13 +89,13 @@ public final class CheckpointKeeper extends AbstractBehavior<CheckpointKeeper.Co
         }
     }
 
-    /** There is no checkpoint of this step; training goes on. */
+    /** The save failed. Training continues without a checkpoint of this step. */
     public record Failed(long step, Reason reason) implements Answer {}
 
-    /** The save was given up as {@link Abandon} wanted. */
+    /** The save was cancelled by {@link Abandon}. */
     public record Abandoned(long step, String reason) implements Answer {}
 
-    /** One attempt; two attempts at the same step are told apart by identity. */
+    /** A save attempt. Attempts at the same step are distinguished by object identity. */
     private static final class Save {
         private final Begin begin;
         private final Map<String, BucketGroup> groups = new LinkedHashMap<>();
@@ -119,15 +122,17 @@ public final class CheckpointKeeper extends AbstractBehavior<CheckpointKeeper.Co
     private Save save;
     private long dropped;
 
-    /** What to do at the start with temporary folders that are there. */
+    /** How to treat temporary folders that exist at start-up. */
     public enum Leftovers {
-        /** Remove them: nobody can be writing, as at a cold start of the run. */
+        /** Remove them. Use this when no member can be writing, as at a cold start of the run. */
         CLEAR,
-        /** Leave them: members may be writing, as when a coordinator succeeds another. A later publication clears them. */
+        /**
+         * Keep them, because members may still be writing after a coordinator failover. A later publication removes
+         * them.
+         */
         KEEP
     }
 
-    /** Creates the behaviour. */
     public static Behavior<Command> create(CheckpointPublisher publisher, LedgerGate ledger, Leftovers leftovers) {
         return Behaviors.setup(context -> {
             if (leftovers == Leftovers.CLEAR) {
@@ -191,7 +196,7 @@ public final class CheckpointKeeper extends AbstractBehavior<CheckpointKeeper.Co
         return this;
     }
 
-    /** Whether the group was missing so far. */
+    /** Adds a group to the current save. Returns false if it is rejected or a duplicate. */
     private boolean accept(PartWritten written) {
         String member = written.group().member();
         if (written.generation() != save.begin.generation()) {
@@ -261,7 +266,7 @@ public final class CheckpointKeeper extends AbstractBehavior<CheckpointKeeper.Co
         }
     }
 
-    /** What failed saves before this one left, now that none of them can be in flight. */
+    /** Removes the temporary folders of earlier failed saves, which can no longer be in flight. */
     private void clearLeftovers(long step) {
         try {
             publisher.catalog().clearTemporary(step);
@@ -318,7 +323,10 @@ public final class CheckpointKeeper extends AbstractBehavior<CheckpointKeeper.Co
         answer(new Failed(step, reason));
     }
 
-    /** A member that still writes keeps writing to a file without a name; a late folder goes at the next start. */
+    /**
+     * Deletes a step's temporary folder. A member that is still writing continues into an unlinked file. A folder
+     * created afterwards is removed at the next start.
+     */
     private void discard(long step) {
         try {
             publisher.discard(step);
@@ -334,7 +342,7 @@ public final class CheckpointKeeper extends AbstractBehavior<CheckpointKeeper.Co
         save = null;
     }
 
-    /** Forgets what came early for this step and those before. */
+    /** Drops the buffered groups of this step or an earlier one. */
     private void forgetEarly(long step) {
         if (earlyStep <= step) {
             early.clear();

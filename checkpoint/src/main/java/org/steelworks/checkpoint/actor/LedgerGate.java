@@ -6,9 +6,9 @@ import java.util.concurrent.CompletionStage;
 @FunctionalInterface
 public interface LedgerGate {
     /**
-     * Asks for durability.
+     * Requests that the ledger and metrics be made durable through {@code step}.
      *
-     * @return completes with the newest durable step, at least {@code step}; fails where that cannot be reached
+     * @return the newest durable step, at least {@code step}; completes exceptionally if that step cannot be reached
      */
     CompletionStage<Long> durableThrough(long step);
 }

@@ -4,13 +4,11 @@ import java.util.List;
 import org.steelworks.checkpoint.format.BucketEntry;
 
 /**
- * What one member wrote.
+ * Describes the bucket file that one member wrote for a step.
  *
- * @param member who
- * @param step whose state
- * @param file name in the checkpoint's temporary folder
- * @param fileBytes size of that file
- * @param entries its buckets with their checksums
+ * @param file the file name in the checkpoint's temporary folder
+ * @param fileBytes the file size
+ * @param entries the file's buckets and their checksums
  */
 public record BucketGroup(String member, long step, String file, long fileBytes, List<BucketEntry> entries) {
     public BucketGroup {

@@ -15,8 +15,8 @@ import org.steelworks.core.digest.Digest128;
 import org.steelworks.core.digest.DigestStream;
 
 /**
- * Reads chosen buckets of a published checkpoint. What does not match its checksum is never handed on silently. Not
- * thread-safe; opens each bucket file once.
+ * Reads selected buckets of a published checkpoint and verifies their checksums. Opens each bucket file once. Not
+ * thread-safe.
  */
 public final class BucketGroupReader implements Closeable {
     private final Store store;
@@ -24,7 +24,6 @@ public final class BucketGroupReader implements Closeable {
     private final Manifest manifest;
     private final Map<String, Store.Input> inputs = new HashMap<>();
 
-    /** A reader of one checkpoint. */
     public BucketGroupReader(Store store, String folder, Manifest manifest) {
         this.store = store;
         this.folder = folder;
@@ -32,10 +31,10 @@ public final class BucketGroupReader implements Closeable {
     }
 
     /**
-     * Reads all three parts of a bucket and checks them.
+     * Reads and verifies all three parts of a bucket. Each buffer receives {@code 4 * bucket length} bytes at its
+     * position.
      *
-     * @param weights receives {@code 4 * bucket length} bytes from its position on; likewise the others
-     * @throws FormatException where a checksum does not hold; the buffers then hold bytes not to be used
+     * @throws FormatException if a checksum does not match; the buffers' contents must then not be used
      */
     public void read(int bucket, ByteBuffer weights, ByteBuffer firstMoments, ByteBuffer secondMoments)
             throws IOException {
@@ -78,9 +77,9 @@ public final class BucketGroupReader implements Closeable {
     }
 
     /**
-     * Reads bytes of one part without a check: for readers that verified the checkpoint before.
+     * Reads a byte range of one part without verifying it. The caller must have verified the checkpoint.
      *
-     * @param first first byte inside the part
+     * @param first the byte offset within the part
      */
     public void readRange(BucketEntry entry, StatePart part, long first, ByteBuffer out) throws IOException {
         if (first < 0 || first + out.remaining() > entry.partBytes()) {
@@ -90,7 +89,7 @@ public final class BucketGroupReader implements Closeable {
         input(entry.file()).read(entry.position(part) + first, out);
     }
 
-    /** The open file of that name in the checkpoint. */
+    /** Returns the named checkpoint file, opening it on first use. */
     public Store.Input input(String file) throws IOException {
         Store.Input open = inputs.get(file);
         if (open == null) {

@@ -16,10 +16,10 @@ import org.steelworks.core.bucket.Bucket;
 import org.steelworks.core.digest.Digest128;
 
 /**
- * Writes the buckets of one member into one file of the step's temporary folder. Streams: one bucket is borrowed at a
- * time. Runs on a thread of its own, never on the device thread.
+ * Streams one member's buckets into a file in the step's temporary folder, borrowing one bucket at a time. Runs on a
+ * dedicated thread, never on the device thread.
  *
- * @param store holds the checkpoint folders
+ * @param store the store that holds the checkpoint folders
  */
 public record BucketGroupWriter(Store store) {
 
@@ -29,11 +29,11 @@ public record BucketGroupWriter(Store store) {
     }
 
     /**
-     * Writes and forces the file. When this returns, content and name survive a power cut, but nothing is published.
+     * Writes and fsyncs the file. On return the file and its directory entry are durable, but not yet published.
      *
-     * @param member whose buckets these are; one file per member and step
-     * @param buckets in the order in which they are borrowed
-     * @throws IOException where the disk or the source failed; the unfinished file is removed
+     * @param member the owner of the buckets; each member writes one file per step
+     * @param buckets the buckets, in writing order
+     * @throws IOException if the disk or the source fails; the partial file is removed
      */
     public BucketGroup write(long step, String member, List<Bucket> buckets, BucketSource source) throws IOException {
         String folder = CheckpointFacts.temporaryFolder(step);

@@ -7,18 +7,19 @@ import org.steelworks.core.bucket.Bucket;
 /** Lends the state of buckets, one at a time, to a writer. */
 @FunctionalInterface
 public interface BucketSource {
-    /** What is done with a lent bucket. */
+    /** A callback that reads a borrowed bucket. */
     @FunctionalInterface
     interface Use {
-        /** Reads the three buffers between position and limit; they are not kept. */
+        /** Reads the three buffers from position to limit. Must not retain them. */
         void with(ByteBuffer weights, ByteBuffer firstMoments, ByteBuffer secondMoments) throws IOException;
     }
 
     /**
-     * Calls {@code use} once with the bucket's state of the checkpoint's step: fp32 little-endian, {@code
-     * bucket.length()} elements each. The caller keeps the bytes unchanged (pinned) until this returns.
+     * Calls {@code use} once with the bucket's state at the checkpoint's step. Each buffer holds
+     * {@code bucket.length()} little-endian fp32 values. The bytes must stay unchanged (pinned) until this method
+     * returns.
      *
-     * @throws IOException from {@code use}, or where the state is no longer available
+     * @throws IOException if {@code use} throws it, or if the state is no longer available
      */
     void lend(Bucket bucket, Use use) throws IOException;
 }

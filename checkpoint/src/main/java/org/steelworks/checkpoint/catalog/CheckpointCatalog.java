@@ -17,14 +17,14 @@ import org.steelworks.checkpoint.store.Store;
 import org.steelworks.core.reason.Reason;
 
 /**
- * The checkpoints of one folder, found by looking at them: no pointer file is trusted. A folder counts once it has its
- * final name; temporary ones are listed nowhere.
+ * Finds checkpoints by listing a folder, without relying on a pointer file. Only folders with their final name count,
+ * so temporary folders are never listed.
  *
- * @param store its root holds the step folders
+ * @param store the store whose root holds the step folders
  */
 public record CheckpointCatalog(Store store) {
     private static final Pattern PUBLISHED = Pattern.compile("step-(\\d{8})");
-    /** Ends the name of a checkpoint that is kept for whoever wants to know what was wrong. */
+    /** The name suffix of a suspect checkpoint that is kept for diagnosis. */
     public static final String DOUBTFUL = ".doubtful";
 
     private static final Pattern TEMPORARY = Pattern.compile("step-(\\d{8})(\\.old)?\\.tmp");
@@ -32,9 +32,9 @@ public record CheckpointCatalog(Store store) {
     /**
      * A published folder.
      *
-     * @param step from its name
-     * @param checkpoint the checkpoint, or null where it cannot be used
-     * @param fault why it cannot be used, or null
+     * @param step the step in the folder's name
+     * @param checkpoint the checkpoint, or null if it is unusable
+     * @param fault why it is unusable, or null
      */
     public record Listing(long step, CheckpointFolder checkpoint, String fault) {
         public boolean complete() {
@@ -43,10 +43,10 @@ public record CheckpointCatalog(Store store) {
     }
 
     /**
-     * What a run starts from.
+     * The starting point of a run.
      *
-     * @param checkpoint null for step 0 as the recipe initialises it
-     * @param lost whether there is nothing to start from: the run's chapter began with a checkpoint that is gone
+     * @param checkpoint the checkpoint to resume from, or null to initialise step 0 from the recipe
+     * @param lost whether the run cannot start because the checkpoint that began its chapter is gone
      */
     public record Recovery(CheckpointFolder checkpoint, boolean exact, boolean lost, Reason reason) {}
 
@@ -67,7 +67,10 @@ public record CheckpointCatalog(Store store) {
         return steps;
     }
 
-    /** The facts of the newest complete checkpoint that is wanted. Older manifests are not read, because each lists all shards. */
+    /**
+     * Returns the metadata of the newest complete checkpoint that matches the filter. Older manifests are not read,
+     * because each lists all shards.
+     */
     public Optional<CheckpointFacts> newest(Predicate<CheckpointFolder> wanted) throws IOException {
         return publishedSteps().descendingSet().stream()
                 .map(this::look)
@@ -79,10 +82,10 @@ public record CheckpointCatalog(Store store) {
     }
 
     /**
-     * The checkpoint of a step.
+     * Opens the checkpoint of a step.
      *
-     * @throws NoSuchFileException where there is none
-     * @throws FormatException where it is damaged
+     * @throws NoSuchFileException if it does not exist
+     * @throws FormatException if it is damaged
      */
     public CheckpointFolder open(long step) throws IOException {
         String folder = CheckpointFacts.folder(step);
@@ -93,17 +96,23 @@ public record CheckpointCatalog(Store store) {
         return CheckpointFolder.open(store, folder);
     }
 
-    /** The newest checkpoint that a run may start from, every checksum of it verified; says which were passed over. */
+    /**
+     * Finds the newest checkpoint that the run can resume from and verifies all its checksums. The result's reason
+     * lists the skipped checkpoints.
+     */
     public Recovery recover(RecoveryRule.Wanted wanted) throws IOException {
         return recover(wanted, Long.MAX_VALUE);
     }
 
-    /** The same among the checkpoints of steps up to {@code last}. */
+    /** Finds the checkpoint to resume from among steps up to {@code last}, inclusive. */
     public Recovery recover(RecoveryRule.Wanted wanted, long last) throws IOException {
         return recover(wanted, last, new CheckpointVerdicts());
     }
 
-    /** The same, without reading a checkpoint that already has a verdict. */
+    /**
+     * Finds the checkpoint to resume from among steps up to {@code last}, reusing the verification results in
+     * {@code verdicts}.
+     */
     public Recovery recover(RecoveryRule.Wanted wanted, long last, CheckpointVerdicts verdicts) throws IOException {
         List<RecoveryRule.Candidate> seen = new ArrayList<>();
         for (long step : publishedSteps().headSet(last, true).descendingSet()) {
@@ -122,8 +131,8 @@ public record CheckpointCatalog(Store store) {
     }
 
     /**
-     * Removes temporary folders of steps below {@code step} that a crash or a failed save left; only while none of these
-     * is being saved. Returns their names.
+     * Removes temporary folders that a crash or a failed save left for steps below {@code step}, and returns their
+     * names. None of those steps may have a save in flight.
      */
     public List<String> clearTemporary(long step) throws IOException {
         List<String> cleared = new ArrayList<>();
@@ -140,7 +149,7 @@ public record CheckpointCatalog(Store store) {
         return cleared;
     }
 
-    /** Renames the checkpoints of later steps than {@code last}, so that nobody takes them any more. Returns their new names. */
+    /** Renames the checkpoints after step {@code last} so that they are no longer listed. Returns their new names. */
     public List<String> setAside(long last) throws IOException {
         List<String> names = new ArrayList<>();
         for (Listing listing : list()) {
@@ -160,7 +169,7 @@ public record CheckpointCatalog(Store store) {
         return names;
     }
 
-    /** The first fault found in reading all of a checkpoint, or null where every checksum holds. */
+    /** Verifies a whole checkpoint. Returns the first error message, or null if it is intact. */
     public static String fault(CheckpointFolder checkpoint) {
         try {
             checkpoint.verify();

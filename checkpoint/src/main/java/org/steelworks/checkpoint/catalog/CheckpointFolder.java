@@ -16,7 +16,7 @@ import org.steelworks.checkpoint.store.AtomicPublish;
 import org.steelworks.checkpoint.store.Store;
 import org.steelworks.core.bucket.Bucket;
 
-/** One published checkpoint whose manifest was read. Content of bucket files is looked at only where said so. */
+/** A published checkpoint and its parsed manifest. Opening it does not read the contents of the bucket files. */
 public final class CheckpointFolder {
     private final Store store;
     private final String folder;
@@ -57,17 +57,16 @@ public final class CheckpointFolder {
         return manifest;
     }
 
-    /** What users call it. */
+    /** Returns the checkpoint's location as shown to users. */
     public String name() {
         return store.describe(folder);
     }
 
-    /** A reader of its buckets. */
     public BucketGroupReader reader() {
         return new BucketGroupReader(store, folder, manifest);
     }
 
-    /** Bytes of all its bucket files. */
+    /** Returns the total size of the bucket files. */
     public long bytes() {
         return manifest.files().values().stream()
                 .mapToLong(entries -> layout(entries).fileBytes())
@@ -75,9 +74,9 @@ public final class CheckpointFolder {
     }
 
     /**
-     * Reads every byte: bucket checksums, and the bucket files' headers against what the manifest implies.
+     * Reads the whole checkpoint and checks bucket checksums and file headers against the manifest.
      *
-     * @throws FormatException with the first fault
+     * @throws FormatException at the first mismatch
      */
     public void verify() throws IOException {
         checkFiles();

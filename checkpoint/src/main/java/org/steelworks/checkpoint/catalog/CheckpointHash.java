@@ -14,11 +14,13 @@ import org.steelworks.checkpoint.format.StatePart;
 import org.steelworks.core.digest.Sha256;
 
 /**
- * SHA-256 of a checkpoint's content, the same for any number of workers, buckets and replicas. For each parameter, names
- * sorted by code point: the name as UTF-8, a zero byte, weights, first moments, second moments as fp32 little-endian;
- * then step and applied steps as 8 bytes little-endian each; then the data state as canonical JSON, {@code
- * {"ledger":…,"next_sample":…}}. Of the weights
- * alone: names, zero bytes and weights only. Reads in pieces of 1 MiB.
+ * Computes a SHA-256 of a checkpoint's content that is independent of the number of workers, buckets and replicas.
+ *
+ * <p>Parameters are hashed in code-point order of their names. Each contributes its UTF-8 name, a zero byte, and its
+ * weights, first moments and second moments as little-endian fp32. The step and the applied step count follow as
+ * little-endian 64-bit integers. The data state comes last, as the canonical JSON {@code {"ledger":…,"next_sample":…}}.
+ *
+ * <p>The weights-only hash covers just the names, zero bytes and weights. Data is read in 1 MiB chunks.
  */
 public final class CheckpointHash {
     private static final int PIECE_BYTES = 1 << 20;

@@ -14,16 +14,16 @@ import org.steelworks.checkpoint.ledger.StepLedgerReader;
 import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.core.generation.Chapter;
 
-/** Finds what a user means by a path: a checkpoint, a folder of checkpoints, or a run's folder. */
+/** Resolves a user-supplied path, which may be a checkpoint, a folder of checkpoints or a run folder. */
 public final class CheckpointLocation {
     /** Name of the folder of checkpoints in a run's folder. */
     public static final String FOLDER = "checkpoints";
 
     /**
-     * A checkpoint that was found.
+     * The result of a checkpoint search.
      *
-     * @param checkpoint which passed the check; {@link #find} verifies it in full
-     * @param passedOver sentences on newer ones that cannot be used
+     * @param checkpoint the checkpoint that passed the check; {@link #find} verifies it in full
+     * @param passedOver one message for each newer checkpoint that was skipped as unusable
      */
     public record Found(CheckpointFolder checkpoint, List<String> passedOver) {
         public Found {
@@ -32,18 +32,18 @@ public final class CheckpointLocation {
     }
 
     /**
-     * A whole checkpoint of a run.
+     * A complete checkpoint of a run.
      *
-     * @param chapter of the run that its step belongs to
+     * @param chapter the chapter that contains the step
      */
     public record Whole(long step, long chapter) {}
 
     private CheckpointLocation() {}
 
     /**
-     * The catalog of a run's folder or of a folder of checkpoints.
+     * Returns the catalog of a run folder or a folder of checkpoints.
      *
-     * @throws NoSuchFileException where there is no such folder
+     * @throws NoSuchFileException if the folder does not exist
      */
     public static CheckpointCatalog catalog(Path path) throws NoSuchFileException {
         Path inside = path.resolve(FOLDER);
@@ -68,8 +68,8 @@ public final class CheckpointLocation {
     }
 
     /**
-     * The whole checkpoints of a run that may still train, oldest first, without verifying them; none that a later chapter
-     * superseded.
+     * Lists a run's complete checkpoints, oldest first, without verifying them. Omits those superseded by a later
+     * chapter. The run may still be training.
      *
      * @param run the run's folder
      */
@@ -91,7 +91,7 @@ public final class CheckpointLocation {
         return whole;
     }
 
-    /** Only a ledger with several has to be read from its start. */
+    /** Returns the run's chapters. Scans the whole ledger only if there is more than one. */
     private static List<Chapter> chapters(Path run) throws IOException {
         Chapter present = StepLedgerReader.chapter(new DirectoryStore(run), "");
         if (present.number() == 1) {
@@ -103,11 +103,11 @@ public final class CheckpointLocation {
     }
 
     /**
-     * The checkpoint of that folder itself, or the newest one in it whose every checksum holds and that no later chapter of
-     * its run has superseded.
+     * Returns the checkpoint at {@code path}, or else the newest one under it that passes verification and is not
+     * superseded by a later chapter.
      *
-     * @throws NoSuchFileException where there is none
-     * @throws FormatException where all are damaged; the message says what is wrong with each
+     * @throws NoSuchFileException if there is no checkpoint
+     * @throws FormatException if all are damaged; the message gives the error for each
      */
     public static Found find(Path path) throws IOException {
         if (Files.exists(path.resolve(Manifest.FILE))) {

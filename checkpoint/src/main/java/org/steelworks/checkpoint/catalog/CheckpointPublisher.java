@@ -23,8 +23,8 @@ import org.steelworks.core.generation.Chapter;
 import org.steelworks.core.model.ParameterTable;
 
 /**
- * Turns the files that members wrote into a published checkpoint: checks that every bucket is there once, writes the
- * manifest, renames the folder, then lets old ones go. One publisher per run; not thread-safe.
+ * Publishes the members' files as a checkpoint. Checks that every bucket occurs exactly once, writes the manifest,
+ * renames the folder and deletes old checkpoints. Each run has one publisher. Not thread-safe.
  */
 public final class CheckpointPublisher {
     /** An empty file that marks a checkpoint as timed. */
@@ -37,10 +37,8 @@ public final class CheckpointPublisher {
     private volatile Chapter chapter = Chapter.first(null);
 
     /**
-     * A publisher.
-     *
-     * @param store whose root holds the step folders
-     * @param keep newest checkpoints to keep
+     * @param store the store whose root holds the step folders
+     * @param keep the number of recent checkpoints to keep
      */
     public CheckpointPublisher(Store store, int keep) {
         this(store, keep, step -> false);
@@ -55,8 +53,8 @@ public final class CheckpointPublisher {
     }
 
     /**
-     * The run is in this chapter now: checkpoints of earlier ones beyond its opening step are superseded. They do not count
-     * as kept, and are replaced where they are in the way. Any thread.
+     * Sets the current chapter. Checkpoints of earlier chapters that lie after its starting step are superseded: they
+     * do not count towards retention and may be overwritten. May be called from any thread.
      */
     public void chapter(Chapter present) {
         chapter = present;
@@ -66,7 +64,9 @@ public final class CheckpointPublisher {
         return superseded(facts, chapter);
     }
 
-    /** Whether a checkpoint is of an earlier chapter and beyond the step that the present one began behind. */
+    /**
+     * Returns whether a checkpoint belongs to an earlier chapter and lies after the current chapter's starting step.
+     */
     static boolean superseded(CheckpointFacts facts, Chapter present) {
         return present.number() > 1
                 && present.fingerprint() != null
@@ -75,10 +75,10 @@ public final class CheckpointPublisher {
     }
 
     /**
-     * What was published.
+     * The result of publishing.
      *
-     * @param deleted steps that retention let go
-     * @param notes sentences on what was replaced, kept or not deleted, and why
+     * @param deleted the steps whose checkpoints the retention policy deleted
+     * @param notes messages that explain which checkpoints were replaced or kept
      */
     public record Publication(CheckpointFolder checkpoint, List<Long> deleted, List<String> notes) {
         public Publication {
@@ -88,16 +88,20 @@ public final class CheckpointPublisher {
     }
 
     /**
-     * Publishes. A checkpoint of the same content that is there already counts as published; a damaged one is replaced.
+     * Publishes a checkpoint. An existing checkpoint with the same content counts as published, and a damaged one is
+     * replaced.
      *
-     * @throws FormatException where the groups do not make up the model's state, or another checkpoint has the name
-     * @throws IOException where the disk failed; nothing is published then
+     * @throws FormatException if the groups do not cover the model's state, or a different checkpoint has the same name
+     * @throws IOException if disk I/O fails
      */
     public Publication publish(CheckpointFacts facts, List<BucketGroup> groups) throws IOException {
         return publish(facts, groups, false);
     }
 
-    /** @param timed whether the checkpoint is one of {@code checkpoint.every_minutes}, which never evicts another kind */
+    /**
+     * @param timed whether {@code checkpoint.every_minutes} triggered the save; timed checkpoints never evict other
+     *     kinds
+     */
     public Publication publish(CheckpointFacts facts, List<BucketGroup> groups, boolean timed) throws IOException {
         Manifest manifest = assemble(facts, groups);
         List<String> notes = new ArrayList<>();
@@ -121,7 +125,6 @@ public final class CheckpointPublisher {
         store.delete(CheckpointFacts.temporaryFolder(step));
     }
 
-    /** The catalog of the same folder. */
     public CheckpointCatalog catalog() {
         return catalog;
     }
@@ -216,7 +219,7 @@ public final class CheckpointPublisher {
 
     private List<Long> retain(CheckpointFolder published, List<String> notes) throws IOException {
         long newest = published.manifest().facts().step();
-        // what is newer than the present was passed over at the start of the run: it must not push valid ones out
+        // Checkpoints after this step were skipped when the run resumed. They must not evict valid ones.
         List<RetentionRule.Published> known = new ArrayList<>();
         for (CheckpointCatalog.Listing listing : catalog.list()) {
             boolean valid = listing.complete()
@@ -229,7 +232,8 @@ public final class CheckpointPublisher {
         if (decision.delete().isEmpty()) {
             return List.of();
         }
-        // sizes and manifests alone do not prove a checkpoint; nothing goes before one was read in full
+        // File sizes and a manifest do not prove that a checkpoint is intact. Verify the new one in full before
+        // deleting any.
         String fault = CheckpointCatalog.fault(published);
         if (fault != null) {
             notes.add("nothing was deleted because the new checkpoint does not verify: " + fault);
@@ -243,7 +247,9 @@ public final class CheckpointPublisher {
         return decision.delete();
     }
 
-    /** Renamed first, so that a crash half-way leaves a temporary folder and never a broken checkpoint. */
+    /**
+     * Renames the folder before deleting it, so that a crash leaves a temporary folder instead of a broken checkpoint.
+     */
     private void delete(String folder) throws IOException {
         String doomed = folder + ".old.tmp";
         store.delete(doomed);

@@ -12,11 +12,10 @@ import org.steelworks.checkpoint.format.ManifestText;
 import org.steelworks.core.digest.CanonicalJson;
 import org.steelworks.core.recipe.ModelConfigReader;
 
-/** What there is to know of a checkpoint without reading its state, as JSON for people and scripts. */
+/** Summarises a checkpoint's metadata as JSON, without reading its tensors. */
 public final class CheckpointSummary {
     private CheckpointSummary() {}
 
-    /** The summary of one checkpoint. */
     public static ObjectNode of(CheckpointFolder checkpoint) {
         Manifest manifest = checkpoint.manifest();
         CheckpointFacts facts = manifest.facts();

@@ -6,13 +6,13 @@ import java.util.Map;
 import java.util.Optional;
 import org.steelworks.checkpoint.format.BucketEntry;
 
-/** Remembers which checkpoints were read in full, so that the stages of one resume read each of them once. One thread. */
+/** Caches verification results, so that a resume reads each checkpoint in full only once. Not thread-safe. */
 public final class CheckpointVerdicts {
     private record Identity(String name, List<BucketEntry> buckets) {}
 
     private final Map<Identity, Optional<String>> faults = new HashMap<>();
 
-    /** As {@link CheckpointCatalog#fault}. */
+    /** Returns the cached result of {@link CheckpointCatalog#fault}, computing it on first use. */
     public String fault(CheckpointFolder checkpoint) {
         Identity identity =
                 new Identity(checkpoint.name(), checkpoint.manifest().buckets());
@@ -20,7 +20,7 @@ public final class CheckpointVerdicts {
                 .orElse(null);
     }
 
-    /** The resume is over. A later one must find damage that occurs from now on. */
+    /** Clears the cache after a resume, so that the next resume detects new damage. */
     public void forget() {
         faults.clear();
     }

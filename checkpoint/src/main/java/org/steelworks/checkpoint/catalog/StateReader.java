@@ -13,7 +13,7 @@ import org.steelworks.checkpoint.format.Manifest;
 import org.steelworks.checkpoint.format.StatePart;
 
 /**
- * Reads any range of any parameter of a checkpoint, whatever its buckets are. Verify the checkpoint first, or use
+ * Reads any range of a parameter from a checkpoint, across bucket boundaries. Verify the checkpoint first, or use
  * {@link #checking}. Not thread-safe.
  */
 public final class StateReader implements Closeable {
@@ -24,10 +24,10 @@ public final class StateReader implements Closeable {
     private final Map<Integer, List<BucketEntry>> byVector = new HashMap<>();
 
     private final BitSet checked = new BitSet();
-    /** Null where checksums are not checked. */
+    /** Null if checksums are not verified. */
     private final ByteBuffer scratch;
 
-    /** A reader of one checkpoint. */
+    /** Creates a reader that does not verify checksums. */
     public StateReader(CheckpointFolder checkpoint) {
         this(checkpoint, null);
     }
@@ -97,7 +97,7 @@ public final class StateReader implements Closeable {
         }
     }
 
-    /** The buckets of a vector are in order and without holes: the last that starts at or before the element. */
+    /** Finds the last bucket that starts at or before the element. A vector's buckets are sorted and contiguous. */
     private static BucketEntry containing(List<BucketEntry> entries, long element) {
         int low = 0;
         int high = entries.size() - 1;

@@ -7,12 +7,12 @@ import org.steelworks.core.digest.Digest128;
 import org.steelworks.core.tensor.Shape;
 
 /**
- * Where one bucket lies in a checkpoint, and its checksums.
+ * The location and checksums of one bucket in a checkpoint.
  *
- * @param bucket the range
- * @param file name in the checkpoint's folder
- * @param positions first byte in the file of weights, first and second moments
- * @param checksums of the same three
+ * @param bucket the parameter range
+ * @param file the file name in the checkpoint's folder
+ * @param positions the file offsets of the weights, first moments and second moments
+ * @param checksums the checksums of those three parts
  */
 public record BucketEntry(Bucket bucket, String file, List<Long> positions, List<Digest128> checksums) {
     private static final String FILE_NAME = "buckets-[a-z0-9-]{1,96}\\.safetensors";
@@ -31,7 +31,7 @@ public record BucketEntry(Bucket bucket, String file, List<Long> positions, List
         }
     }
 
-    /** Size of one part, bytes. */
+    /** Returns the size of one part in bytes. */
     public long partBytes() {
         return 4L * bucket.length();
     }
@@ -44,7 +44,7 @@ public record BucketEntry(Bucket bucket, String file, List<Long> positions, List
         return checksums.get(part.ordinal());
     }
 
-    /** The header of a file that holds these buckets in this order; the layout of every bucket file. */
+    /** Returns the header of a bucket file that holds these buckets in this order. */
     public static SafetensorsHeader layout(List<Bucket> buckets) {
         List<SafetensorsHeader.Declared> tensors = new ArrayList<>();
         for (Bucket bucket : buckets) {

@@ -6,17 +6,17 @@ import org.steelworks.core.generation.Fingerprint;
 import org.steelworks.core.spec.ModelSpec;
 
 /**
- * What a checkpoint says of itself besides its buckets.
+ * A checkpoint's metadata.
  *
- * @param recipeDigest of the run's recipe
- * @param fingerprint what the bits depend on, item by item
- * @param step stable step whose state this is, 0 for the start
- * @param appliedSteps steps that changed the weights; AdamW's bias correction counts these
+ * @param recipeDigest the digest of the run's recipe
+ * @param fingerprint the hardware and software properties that bit-exact results depend on
+ * @param step the stable step that was saved, or 0 for the initial state
+ * @param appliedSteps the number of steps that changed the weights, used for AdamW's bias correction
  * @param dataLedger the data ledger as canonical JSON, without paths
- * @param nextSample first sample index not trained yet
- * @param model architecture, so that a checkpoint alone can be exported
- * @param tokenizerDigest of the tokenizer's files, or null where the run has none
- * @param base the frozen model where the checkpoint holds only an adapter; else null
+ * @param nextSample the index of the first sample not yet trained on
+ * @param model the architecture, stored so that the checkpoint can be exported on its own
+ * @param tokenizerDigest the digest of the tokenizer files, or null if the run has no tokenizer
+ * @param base the frozen base model if the checkpoint holds only an adapter, otherwise null
  */
 public record CheckpointFacts(
         String recipeDigest,
@@ -29,7 +29,7 @@ public record CheckpointFacts(
         String tokenizerDigest,
         BaseModel base) {
 
-    /** Of a checkpoint that holds a whole model. */
+    /** Creates the metadata of a full-model checkpoint, which has no base model. */
     public CheckpointFacts(
             String recipeDigest,
             Fingerprint fingerprint,

@@ -27,7 +27,7 @@ public enum ElementType {
         return bytes;
     }
 
-    /** The file's type of an element type that crosses modules. */
+    /** Returns the safetensors element type for a {@link DType}. */
     public static ElementType of(DType dtype) {
         return valueOf(dtype.safetensorsName());
     }

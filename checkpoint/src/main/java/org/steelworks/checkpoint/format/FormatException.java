@@ -1,6 +1,6 @@
 package org.steelworks.checkpoint.format;
 
-/** A file that is not what it should be. The message names file, place, cause and remedy. */
+/** Thrown if a file is malformed or damaged. The message gives the file, position, cause and remedy. */
 public final class FormatException extends RuntimeException {
     public FormatException(String message) {
         super(message);

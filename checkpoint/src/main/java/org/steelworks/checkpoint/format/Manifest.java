@@ -12,12 +12,12 @@ import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.tensor.Shape;
 
 /**
- * The table of contents of a published checkpoint. Its constructor checks that buckets and parameters cover the same
+ * The table of contents of a published checkpoint. The constructor checks that buckets and parameters cover the same
  * flat vectors exactly once.
  *
- * @param facts what the checkpoint says of itself
- * @param buckets all buckets by ordinal
- * @param parameters all parameters in order of vector and offset
+ * @param facts the checkpoint's metadata
+ * @param buckets all buckets, by ordinal
+ * @param parameters all parameters, ordered by vector and offset
  */
 public record Manifest(CheckpointFacts facts, List<BucketEntry> buckets, List<ParameterEntry> parameters) {
     /** Version of the format that this code writes and reads. */
@@ -26,9 +26,12 @@ public record Manifest(CheckpointFacts facts, List<BucketEntry> buckets, List<Pa
     /** Name of the file; it is written last. */
     public static final String FILE = "manifest.json";
 
-    /** A parameter's place: first element in its flat vector. One that is longer than that vector continues in the next ones. */
+    /**
+     * A parameter's flat vector and element offset. A parameter that is longer than its vector continues in the
+     * following vectors.
+     */
     public record ParameterEntry(String name, Shape shape, int vector, long offset) {
-        /** Elements of the tensor. */
+        /** Returns the number of elements. */
         public long length() {
             return shape.elements();
         }

@@ -19,11 +19,11 @@ import org.steelworks.core.spec.LoraSpec;
 import org.steelworks.core.tensor.Shape;
 
 /**
- * {@code manifest.json}: one JSON object whose last key {@code checksum} is the XXH3-128 of all bytes before it, so
- * that a flipped bit anywhere in the file is seen.
+ * Reads and writes {@code manifest.json}. Its last key, {@code checksum}, holds the XXH3-128 of all preceding bytes,
+ * which detects a flipped bit anywhere in the file.
  */
 public final class ManifestText {
-    /** Largest manifest that is read, bytes. */
+    /** The maximum size of a manifest that is read. */
     public static final long MAX_BYTES = 1L << 28;
 
     private static final String CLOSING = ",\n\"checksum\":\"";
@@ -31,7 +31,7 @@ public final class ManifestText {
 
     private ManifestText() {}
 
-    /** The file's bytes. */
+    /** Serialises a manifest and appends its checksum. */
     public static byte[] write(Manifest manifest) {
         String open = body(manifest);
         String checksum = Digest128.of(ByteBuffer.wrap(open.getBytes(StandardCharsets.UTF_8)))
@@ -40,14 +40,14 @@ public final class ManifestText {
     }
 
     /**
-     * Reads a manifest.
+     * Parses a manifest.
      *
-     * @param where the file, named in errors
-     * @throws FormatException where anything is damaged, missing or contradicts itself
+     * @param where the file name for error messages
+     * @throws FormatException if the manifest is damaged, incomplete or inconsistent
      */
     public static Manifest parse(byte[] bytes, String where) {
         int cut = bytes.length - TAIL;
-        // one character per byte, whatever the bytes are
+        // ISO-8859-1 decodes to one character per byte, even for damaged input.
         String tail = cut < 0 ? "" : new String(bytes, cut, TAIL, StandardCharsets.ISO_8859_1);
         if (!tail.startsWith(CLOSING) || !tail.endsWith("\"}\n")) {
             throw new FormatException(where + ": does not end in its checksum: truncated or damaged");
@@ -89,7 +89,7 @@ public final class ManifestText {
         return text.toString();
     }
 
-    /** The adapter of a checkpoint that holds one, and its base model. */
+    /** Returns the LoRA settings and base model of an adapter checkpoint as JSON. */
     public static ObjectNode lora(CheckpointFacts facts) {
         LoraSpec spec = facts.model().lora();
         ObjectNode lora = JsonNodeFactory.instance.objectNode();

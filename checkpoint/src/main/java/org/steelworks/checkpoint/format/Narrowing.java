@@ -7,7 +7,7 @@ import org.steelworks.core.tensor.Bfloat16;
 public final class Narrowing {
     private Narrowing() {}
 
-    /** The value of IEEE binary16 bits, exact. */
+    /** Converts IEEE binary16 bits to a float exactly. */
     public static float fromFloat16(short bits) {
         int sign = (bits & 0x8000) << 16;
         int exponent = (bits >>> 10) & 0x1f;
@@ -23,10 +23,10 @@ public final class Narrowing {
     }
 
     /**
-     * Widens the elements between position and limit of {@code in} into {@code out}, advancing both.
+     * Converts the remaining elements of {@code in} to fp32, advancing both buffers.
      *
-     * @param in little-endian elements of {@code type}: F32, BF16 or F16
-     * @param out little-endian, room for as many fp32
+     * @param in little-endian elements of {@code type}, which is F32, BF16 or F16
+     * @param out a little-endian buffer with space for the result
      */
     public static void widen(ElementType type, ByteBuffer in, ByteBuffer out) {
         switch (type) {
@@ -48,9 +48,9 @@ public final class Narrowing {
     }
 
     /**
-     * Narrows the fp32 elements between position and limit of {@code in} into {@code out}, advancing both.
+     * Converts the remaining fp32 elements of {@code in} to {@code type}, which is F32 or BF16. Advances both buffers.
      *
-     * @param out little-endian, room for as many elements of {@code type}: F32 or BF16
+     * @param out a little-endian buffer with space for the result
      */
     public static void narrow(ElementType type, ByteBuffer in, ByteBuffer out) {
         switch (type) {

@@ -20,12 +20,12 @@ import org.steelworks.core.digest.CanonicalJson;
 import org.steelworks.core.tensor.Shape;
 
 /**
- * The head of a safetensors file: 8 bytes little-endian length, that many bytes of JSON padded with spaces to a multiple
- * of 8, then the data without holes. Always carries the metadata {@code format: pt}, which some readers insist on.
- * Offsets are 64-bit throughout.
+ * The header of a safetensors file: an 8-byte little-endian length, then that many bytes of JSON, padded with spaces to
+ * a multiple of 8. Tensor data follows without gaps. New headers always include the metadata {@code format: pt}, which
+ * some readers require. All offsets are 64-bit.
  */
 public final class SafetensorsHeader {
-    /** Largest header that readers accept, bytes. */
+    /** The maximum header size that readers accept. */
     public static final int MAX_JSON_BYTES = 100_000_000;
 
     private static final int LENGTH_BYTES = 8;
@@ -77,7 +77,7 @@ public final class SafetensorsHeader {
         return inOrder(order);
     }
 
-    /** Lays tensors out as given: for writers that have them in that order and stream. */
+    /** Lays tensors out in the given order, for streaming writers. */
     public static SafetensorsHeader inOrder(List<Declared> tensors) {
         List<Entry> entries = new ArrayList<>();
         Set<String> names = new HashSet<>();
@@ -98,12 +98,12 @@ public final class SafetensorsHeader {
         return Arrays.compareUnsigned(a.getBytes(StandardCharsets.UTF_8), b.getBytes(StandardCharsets.UTF_8));
     }
 
-    /** Everything before the data. */
+    /** Encodes the length prefix and the padded JSON. */
     public byte[] toBytes() {
         return encode(entries, metadata);
     }
 
-    /** In order of their data. */
+    /** Returns the tensors in file order. */
     public List<Entry> entries() {
         return entries;
     }
@@ -118,22 +118,22 @@ public final class SafetensorsHeader {
         return metadata;
     }
 
-    /** Where the data starts in the file, bytes. */
+    /** Returns the byte offset of the tensor data in the file. */
     public long dataStart() {
         return dataStart;
     }
 
-    /** Size of the whole file, bytes. */
+    /** Returns the size of the whole file. */
     public long fileBytes() {
         return Math.addExact(dataStart, dataBytes);
     }
 
     /**
-     * How many bytes of JSON follow the first 8 bytes of a file; checked before anything is allocated.
+     * Decodes and validates the length prefix, so that a bad length is rejected before any allocation.
      *
      * @param first8 the file's first 8 bytes
-     * @param fileBytes size of the file
-     * @param where the file, named in errors
+     * @param fileBytes the file size
+     * @param where the file name for error messages
      */
     public static int jsonBytes(ByteBuffer first8, long fileBytes, String where) {
         long length = first8.duplicate().order(ByteOrder.LITTLE_ENDIAN).getLong();
@@ -146,11 +146,11 @@ public final class SafetensorsHeader {
     }
 
     /**
-     * Reads a header.
+     * Parses a header.
      *
-     * @param json the bytes announced by {@link #jsonBytes}
-     * @param fileBytes size of the file, which the tensors must fill exactly
-     * @param where the file, named in errors
+     * @param json the header JSON, whose length {@link #jsonBytes} returned
+     * @param fileBytes the file size, which the tensors must fill exactly
+     * @param where the file name for error messages
      */
     public static SafetensorsHeader parse(byte[] json, long fileBytes, String where) {
         JsonNode root;

@@ -10,11 +10,11 @@ import org.steelworks.checkpoint.huggingface.WeightSource;
 import org.steelworks.checkpoint.store.Store;
 
 /**
- * Writes a GGUF file under a temporary name and renames it when it is complete. Streams the weights in pieces of about
- * 1 MiB, or of one attention head.
+ * Writes a GGUF file under a temporary name and renames it when complete. Streams the weights in chunks of about 1 MiB,
+ * or of one attention head.
  *
  * @param title the model's name in the file
- * @param type of the matrices
+ * @param type the tensor type for matrices
  */
 public record GgufExport(
         String title, ModelLicence licence, GgufArchitecture architecture, GgufVocabulary vocabulary, GgufType type) {
@@ -22,9 +22,9 @@ public record GgufExport(
     private static final int QUANTIZATION_VERSION = 2;
 
     /**
-     * What was written.
+     * The result of an export.
      *
-     * @param widened matrices that are stored in f16 because their rows do not consist of whole blocks
+     * @param widened the number of matrices stored in f16 because their row length is not a multiple of the block size
      */
     public record Report(long bytes, int widened) {}
 

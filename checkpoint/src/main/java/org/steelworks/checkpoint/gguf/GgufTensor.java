@@ -7,8 +7,8 @@ import org.steelworks.core.tensor.Shape;
 /**
  * A tensor of a GGUF file.
  *
- * @param shape as in a Hugging Face file; the directory lists the extents in reverse
- * @param piece how many elements are read at a time; whole rows
+ * @param shape the shape in Hugging Face order; the GGUF directory lists dimensions in reverse
+ * @param piece the number of elements read at a time, a multiple of the row length
  */
 record GgufTensor(String name, Shape shape, GgufType type, int piece, Values values) {
 
@@ -16,7 +16,10 @@ record GgufTensor(String name, Shape shape, GgufType type, int piece, Values val
     @FunctionalInterface
     interface Values {
 
-        /** Fills {@code out} up to its limit with little-endian fp32. {@code first} is a multiple of the piece. */
+        /**
+         * Fills {@code out} up to its limit with little-endian fp32. {@code first} is a multiple of the tensor's chunk
+         * size.
+         */
         void read(long first, ByteBuffer out) throws IOException;
     }
 

@@ -28,7 +28,7 @@ public enum GgufType {
         this.blockBytes = blockBytes;
     }
 
-    /** The type for a user's word; empty for an unknown word. */
+    /** Parses a user-supplied type name. Returns empty if it is unknown. */
     public static Optional<GgufType> of(String word) {
         return switch (word.toLowerCase(Locale.ROOT)) {
             case "f32", "float32" -> Optional.of(F32);

@@ -31,14 +31,16 @@ import org.steelworks.core.spec.LoraSpec;
 import org.steelworks.core.spec.ModelSpec;
 
 /**
- * A base model with a LoRA adapter, from a checkpoint or a PEFT folder. As a source it gives the merged weights. Where the adapter
- * knows the digest of its base, that is checked before the first weight is given. Not thread-safe.
+ * A base model with a LoRA adapter, loaded from a checkpoint or a PEFT folder. Reading it yields the merged weights. If
+ * the adapter records its base model's digest, the digest is verified before the first read. Not thread-safe.
  */
 public final class AdaptedModel implements WeightSource, Closeable {
-    /** The folder in a run's own that holds a copy of the model which the run began with. */
+    /** The subfolder of a run that holds a copy of its starting model. */
     public static final String START = KeptInputs.START;
 
-    /** From a checkpoint to its run: the checkpoint, the folder of checkpoints, the run. */
+    /**
+     * The number of folder levels searched for the run: the checkpoint, the folder of checkpoints and the run folder.
+     */
     private static final int RUN_LEVELS = 3;
 
     private final String name;
@@ -57,7 +59,7 @@ public final class AdaptedModel implements WeightSource, Closeable {
         this.baseDigest = baseDigest;
     }
 
-    /** How a checkpoint names the model in a Hugging Face folder. Reads all its weights. */
+    /** Computes the base-model reference that a checkpoint stores for a Hugging Face folder. Reads all weights. */
     public static BaseModel identify(Path folder, ModelSpec spec) throws IOException {
         try (ModelImport model = ModelImport.open(folder, spec)) {
             return new BaseModel(
@@ -108,7 +110,7 @@ public final class AdaptedModel implements WeightSource, Closeable {
                 .toList();
     }
 
-    /** @param how the ways to give this adapter another base */
+    /** @param how the error hint on how to specify another base model */
     private static ModelSpec baseSpec(String adapter, Path base, String how) throws IOException {
         try {
             return ModelImport.readSpec(base);
@@ -127,8 +129,8 @@ public final class AdaptedModel implements WeightSource, Closeable {
     }
 
     /**
-     * Where the base of a checkpoint's adapter is: in the run's own copy, in the recorded folder, or in this process's hub cache.
-     * The recorded folder if it is in none of them.
+     * Locates the base model of an adapter checkpoint. Tries the run's copy, the recorded folder and this process's hub
+     * cache, in that order. Returns the recorded folder if none has the model.
      */
     public static Path baseFolder(CheckpointFolder checkpoint) {
         Path recorded = Path.of(checkpoint.manifest().facts().base().folder());
@@ -147,10 +149,10 @@ public final class AdaptedModel implements WeightSource, Closeable {
     }
 
     /**
-     * Reads a PEFT folder and opens its base, which is a folder or a model in the hub's cache.
+     * Reads a PEFT folder and opens its base model from a folder or the hub cache.
      *
-     * @param otherBase the folder that replaces the base that the adapter names, or null
-     * @throws FormatException where the adapter has an option that is not supported, or is for another model
+     * @param otherBase a folder that overrides the adapter's base model, or null
+     * @throws FormatException if the adapter has an unsupported option or belongs to another model
      */
     public static AdaptedModel ofPeft(Path folder, Path otherBase) throws IOException {
         PeftConfig config = PeftConfig.read(folder, otherBase);
@@ -165,12 +167,18 @@ public final class AdaptedModel implements WeightSource, Closeable {
         }
     }
 
-    /** The weights without the adapter. Whoever reads them gives their digest to {@link #checkBase(Digest128)}. */
+    /**
+     * Returns the base model without the adapter. A caller that reads its weights must pass their digest to
+     * {@link #checkBase(Digest128)}.
+     */
     public ModelImport base() {
         return base;
     }
 
-    /** The folder that an exported adapter names: the original of a run's copy if it still has these weights, and else the copy. */
+    /**
+     * Returns the base-model folder to record in an exported adapter. If the base is a run's copy, prefers the folder
+     * that it was copied from, provided that folder still has the same weights.
+     */
     Path exportedBase() throws IOException {
         Path folder = base.folder().toRealPath();
         Path source =
@@ -199,7 +207,7 @@ public final class AdaptedModel implements WeightSource, Closeable {
         return Optional.ofNullable(lora);
     }
 
-    /** @throws FormatException where the adapter was trained on other weights than those with this digest */
+    /** @throws FormatException if the adapter was trained on weights with a different digest */
     public void checkBase(Digest128 digest) {
         if (baseDigest != null && !baseDigest.equals(digest.hex())) {
             throw new FormatException("the adapter " + name + " is for another base model than " + base.folder()
@@ -209,7 +217,7 @@ public final class AdaptedModel implements WeightSource, Closeable {
         checked = true;
     }
 
-    /** The same by reading the base, unless that was done or the adapter names no digest. */
+    /** Reads the base model and verifies its digest, unless it is already verified or the adapter records no digest. */
     void checkBase() throws IOException {
         if (!checked && baseDigest != null) {
             checkBase(base.digest());
@@ -232,12 +240,12 @@ public final class AdaptedModel implements WeightSource, Closeable {
         return otherWeights;
     }
 
-    /** Null where the adapter does not know it. */
+    /** Returns the base model's digest, or null if the adapter records none. */
     String baseDigest() {
         return baseDigest;
     }
 
-    /** Names the pair of this adapter and the base with the given digest. */
+    /** Returns a digest that identifies this adapter combined with the given base model. */
     public Digest128 digest(Digest128 ofBase) {
         DigestStream stream = new DigestStream();
         stream.put(StandardCharsets.UTF_8.encode(

@@ -9,7 +9,7 @@ import org.steelworks.core.tensor.DType;
 
 /** {@code config.json} and {@code generation_config.json} of an exported model. */
 final class HuggingFaceConfig {
-    /** The modelling file of variants that no library knows. */
+    /** The modelling file for architectures that transformers does not include. */
     static final String MODELLING_FILE = "modeling_steel.py";
 
     private HuggingFaceConfig() {}
@@ -19,7 +19,10 @@ final class HuggingFaceConfig {
         return config.put("torch_dtype", torchName(dtype)).put("dtype", torchName(dtype));
     }
 
-    /** Steel-LLM's generation settings. Qwen2's BOS token is its end of text, so there it also ends and pads. */
+    /**
+     * Returns Steel-LLM's generation settings. Qwen2's BOS token is its end-of-text token, so it also serves as an EOS
+     * and padding token.
+     */
     static ObjectNode generation(ModelSpec spec, boolean draws) {
         ObjectNode generation = JsonNodeFactory.instance.objectNode();
         generation.put("do_sample", draws);

@@ -9,15 +9,15 @@ import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.tensor.DType;
 
 /**
- * What the card of an exported model says besides its architecture.
+ * The content of an exported model's card, apart from the architecture.
  *
- * @param title name of the model
- * @param origin where the weights come from: lines such as {@code step 1000 of recipe …}
- * @param scores results of evaluations, maybe none
- * @param licence inherited from the starting model; null for weights that were trained from a random start
+ * @param title the model name
+ * @param origin provenance lines, such as {@code step 1000 of recipe …}
+ * @param scores evaluation results, possibly empty
+ * @param licence the licence inherited from the starting model, or null for a model trained from scratch
  */
 public record ModelCard(String title, List<String> origin, List<Score> scores, ModelLicence licence) {
-    /** One result. */
+    /** An evaluation result. */
     public record Score(String task, String metric, double value) {}
 
     public ModelCard {
@@ -25,7 +25,7 @@ public record ModelCard(String title, List<String> origin, List<Score> scores, M
         scores = List.copyOf(scores);
     }
 
-    /** The card of weights that were trained from a random start. */
+    /** Creates the card of a model trained from scratch. */
     public ModelCard(String title, List<String> origin, List<Score> scores) {
         this(title, origin, scores, null);
     }

@@ -39,22 +39,22 @@ import org.steelworks.core.tensor.DType;
  * weights in pieces of 1 MiB.
  */
 public final class ModelExport {
-    /** Largest weight file by default, bytes. */
+    /** The default maximum size of a weight file. */
     public static final long DEFAULT_SHARD_BYTES = 2L << 30;
 
     private static final int PIECE_ELEMENTS = 1 << 18;
 
     /**
-     * How to export.
+     * Export options.
      *
      * @param dtype F32 or BF16 (rounded to nearest, ties to even)
-     * @param shardBytes weights beyond this many bytes are split over several files
-     * @param tokenizer folder whose tokenizer files are copied, or null for none
-     * @param card what {@code README.md} says
-     * @param draws whether the model draws its words where nobody says how, or takes the most likely ones
+     * @param shardBytes the size above which weights are split over several files
+     * @param tokenizer the folder whose tokenizer files are copied, or null for none
+     * @param card the content of {@code README.md}
+     * @param draws whether the model samples by default instead of decoding greedily
      */
     public record Settings(DType dtype, long shardBytes, Path tokenizer, ModelCard card, boolean draws) {
-        /** Of a model that draws its words. */
+        /** Creates settings with sampling enabled. */
         public Settings(DType dtype, long shardBytes, Path tokenizer, ModelCard card) {
             this(dtype, shardBytes, tokenizer, card, true);
         }
@@ -69,7 +69,7 @@ public final class ModelExport {
         }
     }
 
-    /** What was written; {@code bytes} counts the weights. */
+    /** The result of an export. {@code bytes} counts only the weights. */
     public record Report(Path folder, List<String> files, long parameters, long bytes) {
         public Report {
             files = List.copyOf(files);
@@ -79,7 +79,7 @@ public final class ModelExport {
     private final Settings settings;
     private final ModelUsage usage;
 
-    /** Of a model that was pretrained here. */
+    /** Creates an exporter for a model that Steelworks pretrained. */
     public ModelExport(Settings settings) {
         this(settings, ModelUsage.PRETRAINED);
     }
@@ -90,11 +90,11 @@ public final class ModelExport {
     }
 
     /**
-     * Exports a checkpoint, after verifying its checksums. Whether the tokenizer is the one it was trained with is for
-     * the caller to see to, who can read tokenizers.
+     * Verifies a checkpoint's checksums and exports it. The caller must check that the tokenizer is the one used in
+     * training.
      *
-     * @param target folder to create; its name must be free
-     * @throws FormatException where the checkpoint is damaged
+     * @param target the folder to create, which must not exist
+     * @throws FormatException if the checkpoint is damaged
      */
     public Report export(CheckpointFolder checkpoint, Path target) throws IOException {
         checkpoint.verify();
@@ -109,7 +109,7 @@ public final class ModelExport {
         }
     }
 
-    /** Exports weights from anywhere. */
+    /** Exports the weights of any {@link WeightSource}. */
     public Report export(ModelSpec spec, WeightSource weights, Path target) throws IOException {
         return publish(
                 files(spec, weights), ParameterTable.of(spec), target, written -> compare(spec, weights, written));
@@ -273,7 +273,7 @@ public final class ModelExport {
         }
     }
 
-    /** Converted pieces of a parameter, in order. */
+    /** Iterates over a parameter in chunks converted to the export type. */
     private static final class Pieces {
         private interface Use {
             void with(long firstElement, ByteBuffer bytes) throws IOException;

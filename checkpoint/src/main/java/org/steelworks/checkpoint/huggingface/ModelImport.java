@@ -35,8 +35,9 @@ import org.steelworks.core.tensor.DType;
 import org.steelworks.core.tensor.HostTensor;
 
 /**
- * The weights of a Hugging Face folder, one file or shards, F32, BF16 or F16, given as fp32. Opening checks every name
- * and shape against the architecture before any weight is read; pickled weights are not read at all. Not thread-safe.
+ * Reads the safetensors weights of a Hugging Face folder as fp32. Supports single and sharded files in F32, BF16 or
+ * F16, but never reads pickled weights. Opening checks every tensor name and shape against the architecture before any
+ * weight is read. Not thread-safe.
  */
 public final class ModelImport implements WeightSource, Closeable {
     private static final int PIECE_BYTES = 1 << 20;
@@ -58,7 +59,7 @@ public final class ModelImport implements WeightSource, Closeable {
         this.table = ParameterTable.of(spec);
     }
 
-    /** Opens a folder as the model that its own {@code config.json} states. */
+    /** Opens a folder with the architecture in its {@code config.json}. */
     public static ModelImport open(Path folder) throws IOException {
         return open(folder, readSpec(folder));
     }
@@ -103,7 +104,7 @@ public final class ModelImport implements WeightSource, Closeable {
         return folder;
     }
 
-    /** Of all weights as fp32, in the table's order. Reads them all. */
+    /** Reads all weights and returns their digest, computed over fp32 values in parameter-table order. */
     public Digest128 digest() throws IOException {
         return WeightSource.digest(table, this);
     }
@@ -157,13 +158,13 @@ public final class ModelImport implements WeightSource, Closeable {
         }
     }
 
-    /** Fills {@code out} with the file's own bytes, not widened. */
+    /** Fills {@code out} with the stored bytes, without converting them to fp32. */
     void readRaw(Parameter parameter, long firstByte, ByteBuffer out) throws IOException {
         Place place = place(parameter);
         place.file().read(place.tensor(), firstByte, out);
     }
 
-    /** A whole parameter as fp32, in memory of its own. */
+    /** Reads a whole parameter into a newly allocated fp32 tensor. */
     public HostTensor tensor(String name) throws IOException {
         Parameter parameter = table.find(name);
         if (parameter == null) {
@@ -209,7 +210,7 @@ public final class ModelImport implements WeightSource, Closeable {
                 new DirectoryStore(target.getParent()), target.getFileName().toString());
     }
 
-    /** File names with the tensors that the index says they hold. */
+    /** Reads the shard index as a map from file name to tensor names. */
     private Map<String, Set<String>> weightMap() throws IOException {
         Path file = folder.resolve(ShardPlan.INDEX);
         JsonNode map = CanonicalJson.read(Files.readString(file, StandardCharsets.UTF_8), file.toString())

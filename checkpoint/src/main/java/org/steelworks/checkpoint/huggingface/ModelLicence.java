@@ -43,7 +43,7 @@ public record ModelLicence(String metadata, Map<String, byte[]> files) {
         files = Collections.unmodifiableMap(new TreeMap<>(files));
     }
 
-    /** The licence of weights that were trained from a random start. */
+    /** Returns the licence of a model trained from scratch. */
     public static ModelLicence ofNewModel(ModelSpec spec) {
         return ModelFamilies.of(spec).exportsLicence()
                 ? new ModelLicence(

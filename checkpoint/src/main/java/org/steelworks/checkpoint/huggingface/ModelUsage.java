@@ -15,16 +15,17 @@ import org.steelworks.checkpoint.format.FormatException;
 import org.steelworks.core.digest.CanonicalJson;
 
 /**
- * What an exported folder says about prompting and sampling a model.
+ * The prompting and sampling settings of an exported model.
  *
- * @param chat what fine-tuning taught it; null keeps the tokenizer's files as they are
- * @param generation content of {@code generation_config.json}; null for the defaults of a model that was pretrained here
+ * @param chat the chat format used in fine-tuning, or null to keep the tokenizer files unchanged
+ * @param generation the content of {@code generation_config.json}, or null for the defaults of a model that Steelworks
+ *     pretrained
  */
 public record ModelUsage(Chat chat, ObjectNode generation) {
-    /** Of a model that was pretrained here. */
+    /** The settings of a model that Steelworks pretrained. */
     public static final ModelUsage PRETRAINED = new ModelUsage(null, null);
 
-    /** Key of {@code tokenizer_config.json} that marks a model that was fine-tuned here. */
+    /** The key in {@code tokenizer_config.json} that marks a model fine-tuned by Steelworks. */
     static final String END_KEY = "steelworks_end_token";
 
     private static final String GENERATION = "generation_config.json";
@@ -33,12 +34,12 @@ public record ModelUsage(Chat chat, ObjectNode generation) {
     /**
      * The chat format that a model was fine-tuned with.
      *
-     * @param template in Jinja
-     * @param endToken ends an answer
+     * @param template the Jinja chat template
+     * @param endToken the token that ends a response
      */
     public record Chat(String template, String endToken, int endId) {}
 
-    /** The token that ends answers, where a tokenizer's folder is the export of a fine-tuned model. */
+    /** Returns the end-of-response token if the folder is an export of a fine-tuned model. */
     public static Optional<String> endToken(Path folder) throws IOException {
         return Optional.ofNullable(
                 object(folder.resolve("tokenizer_config.json")).path(END_KEY).textValue());
@@ -75,7 +76,7 @@ public record ModelUsage(Chat chat, ObjectNode generation) {
                 .toList();
     }
 
-    /** The text of {@code generation_config.json}: the learnt end token joins the other end tokens. */
+    /** Returns the content of {@code generation_config.json}, with the chat end token added to the EOS ids. */
     ObjectNode generationOr(ObjectNode defaults) {
         ObjectNode settings = generation == null ? defaults : generation.deepCopy();
         if (chat == null) {
@@ -96,7 +97,7 @@ public record ModelUsage(Chat chat, ObjectNode generation) {
         return settings.set(ENDS, ends.insert(0, chat.endId()));
     }
 
-    /** Empty where there is no such file. */
+    /** Reads a JSON object. Returns an empty object if the file does not exist. */
     private static ObjectNode object(Path file) throws IOException {
         if (!Files.isRegularFile(file)) {
             return JsonNodeFactory.instance.objectNode();

@@ -17,7 +17,10 @@ import org.steelworks.core.hub.HubCache;
 import org.steelworks.core.hub.HubName;
 import org.steelworks.core.spec.LoraSpec;
 
-/** The {@code adapter_config.json} of a PEFT folder. An option that could change the result is either followed or refused. */
+/**
+ * The {@code adapter_config.json} of a PEFT folder. Every option that could change the result is either supported or
+ * rejected.
+ */
 public final class PeftConfig {
     /** Name of the file. */
     public static final String FILE = "adapter_config.json";
@@ -25,7 +28,10 @@ public final class PeftConfig {
     /** Name of the file with the weights. */
     public static final String WEIGHTS = "adapter_model.safetensors";
 
-    /** An export names its base by digest in a file of its own, because PEFT complains of unknown keys. */
+    /**
+     * The file in which an export records its base model's digest. It is separate because PEFT warns about unknown
+     * config keys.
+     */
     public static final String BASE_FILE = "steelworks_base.json";
 
     private static final String BASE = "base_model_name_or_path";
@@ -36,7 +42,7 @@ public final class PeftConfig {
     private static final String DIGEST = "weights_digest";
     private static final long MAX_BYTES = 1 << 20;
 
-    /** Keys that are followed, or that matter only in training. Any other key must be null, false or empty. */
+    /** Keys that are supported or matter only in training. Any other key must be null, false or empty. */
     private static final Set<String> KNOWN = Set.of(
             BASE,
             "auto_mapping",
@@ -60,13 +66,13 @@ public final class PeftConfig {
             "task_type",
             "use_rslora");
 
-    /** The other ways to initialise an adapter change the base model too. */
+    /** Initialisation methods that leave the base model unchanged. The others modify its weights. */
     private static final Set<String> PLAIN_INIT = Set.of("true", "false", "gaussian", "eva", "orthogonal");
 
     private final Path folder;
     private final JsonNode config;
 
-    /** Null for the base that the file names. */
+    /** Overrides the base model in the config file, or null. */
     private final Path otherBase;
 
     private PeftConfig(Path folder, JsonNode config, Path otherBase) {
@@ -75,7 +81,10 @@ public final class PeftConfig {
         this.otherBase = otherBase;
     }
 
-    /** Whether a folder holds an adapter. As in transformers, that counts even beside a {@code config.json}, unless weights are there too. */
+    /**
+     * Returns whether a folder holds an adapter. As in transformers, it may also contain a {@code config.json}, but no
+     * full model weights.
+     */
     public static boolean isIn(Path folder) {
         return Files.isRegularFile(folder.resolve(FILE))
                 && !Files.exists(folder.resolve(ShardPlan.SINGLE))
@@ -154,7 +163,10 @@ public final class PeftConfig {
         return (float) (config.path("lora_alpha").doubleValue() / divisor);
     }
 
-    /** Whether the adapter must have weights for this linear layer. That is not known where a pattern selects the layers. */
+    /**
+     * Returns whether the adapter must have weights for this linear layer. Returns false if a pattern or filter selects
+     * the layers.
+     */
     boolean requires(String module) {
         if (isSet("layers_to_transform") || isSet("exclude_modules")) {
             return false;
@@ -173,7 +185,7 @@ public final class PeftConfig {
                 : otherBase.toAbsolutePath().toString();
     }
 
-    /** The path that the base model's name means relative to the adapter. */
+    /** Resolves the base model's name as a path relative to the adapter folder. */
     public Path namedBase() {
         return folder.resolve(baseName()).toAbsolutePath().normalize();
     }
@@ -185,12 +197,12 @@ public final class PeftConfig {
                 .findFirst();
     }
 
-    /** The base model's name on the hub; empty where it is a folder. */
+    /** Returns the base model's hub name, or empty if it is a local folder. */
     public Optional<HubName> baseOnHub() {
         return baseAsHubName().filter(name -> localBase().isEmpty());
     }
 
-    /** The same without regard to the current folder. */
+    /** Like {@link #baseOnHub}, but ignores folders relative to the working directory. */
     public Optional<HubName> baseAsHubName() {
         String revision = config.path("revision").isTextual()
                 ? "@" + config.path("revision").asText()
@@ -198,7 +210,7 @@ public final class PeftConfig {
         return HubName.parse(baseName() + revision).filter(name -> !Files.exists(namedBase()));
     }
 
-    /** @throws NoSuchFileException where the base is neither a folder nor in the hub's cache */
+    /** @throws NoSuchFileException if the base model is neither a local folder nor in the hub cache */
     public Path baseFolder() throws NoSuchFileException {
         Optional<HubName> onHub = baseOnHub();
         return localBase()
@@ -211,7 +223,7 @@ public final class PeftConfig {
                         + " give its folder or hub name " + OTHER_BASE));
     }
 
-    /** Null unless the adapter was exported here. */
+    /** Returns the base model's digest, or null unless Steelworks exported the adapter. */
     String baseDigest() throws IOException {
         Path file = folder.resolve(BASE_FILE);
         return Files.isRegularFile(file) ? json(file).path(DIGEST).textValue() : null;

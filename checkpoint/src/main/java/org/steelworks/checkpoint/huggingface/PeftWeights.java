@@ -24,7 +24,7 @@ import org.steelworks.core.spec.ModelSpec;
 
 /** The {@code adapter_model.safetensors} of a PEFT folder. Every name and shape is checked against the base before a weight is read. */
 final class PeftWeights {
-    /** What PEFT puts before the name of each tensor. */
+    /** The prefix of PEFT's tensor names. */
     static final String PREFIX = "base_model.model.";
 
     private PeftWeights() {}
@@ -55,7 +55,7 @@ final class PeftWeights {
         }
     }
 
-    /** @param table of the model with this adapter */
+    /** @param table the parameter table of the model with this adapter */
     static ExportFile write(ParameterTable table, LoraAdapter adapter, ElementType type) {
         SafetensorsHeader header = SafetensorsHeader.sorted(table.parameters().stream()
                 .map(parameter -> new SafetensorsHeader.Declared(PREFIX + parameter.name(), type, parameter.shape()))

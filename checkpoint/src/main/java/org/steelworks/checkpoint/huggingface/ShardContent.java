@@ -18,7 +18,7 @@ final class ShardContent implements ExportFile.Content {
     private final Function<String, Parameter> parameters;
     private final WeightSource weights;
 
-    /** @param parameters by the names of the file's tensors */
+    /** @param parameters maps a tensor name in the file to its parameter */
     ShardContent(SafetensorsHeader header, Function<String, Parameter> parameters, WeightSource weights) {
         this.header = header.toBytes();
         this.parameters = parameters;

@@ -6,10 +6,10 @@ import java.util.Locale;
 import org.steelworks.checkpoint.format.SafetensorsHeader;
 
 /**
- * Which tensors go into which weight file: in name order, a file is closed before it would exceed the limit. One tensor
- * larger than the limit has a file of its own.
+ * Assigns tensors to weight files in name order, starting a new file before the size limit is exceeded. A tensor larger
+ * than the limit gets its own file.
  *
- * @param shards tensors per file, in order
+ * @param shards the tensors of each file, in order
  */
 record ShardPlan(List<List<SafetensorsHeader.Declared>> shards) {
     static final String SINGLE = "model.safetensors";

@@ -14,14 +14,14 @@ import org.steelworks.checkpoint.store.AtomicPublish;
 import org.steelworks.checkpoint.store.DirectoryStore;
 
 /**
- * Where the folder {@code start} of a run came from. It is only a hint: the run works without it.
+ * Records where a run's {@code start} folder was copied from. This is only a hint, and the run works without it.
  *
  * @param source the run's {@code model.init}, as a path
- * @param sourceStamp the {@link ModelImport#stamp} of that folder when it was copied; empty if the weights were converted
- * @param copyStamp the same of the copy
+ * @param sourceStamp the {@link ModelImport#stamp} of the source at copy time, or empty if the weights were converted
+ * @param copyStamp the stamp of the copy
  */
 public record StartOrigin(String source, String sourceStamp, String copyStamp) {
-    /** Its file in the run's folder. */
+    /** The file name in the run folder. */
     public static final String FILE = "start.origin.json";
 
     private static final int MAX_BYTES = 1 << 20;
@@ -32,7 +32,7 @@ public record StartOrigin(String source, String sourceStamp, String copyStamp) {
         Objects.requireNonNull(copyStamp);
     }
 
-    /** The origin of a model folder; empty unless a run made it as its start. */
+    /** Returns the origin of a run's {@code start} folder, or empty for any other folder. */
     public static Optional<StartOrigin> of(Path folder) {
         Path file = folder.resolveSibling(FILE);
         if (!folder.endsWith(AdaptedModel.START) || !Files.isRegularFile(file, LinkOption.NOFOLLOW_LINKS)) {

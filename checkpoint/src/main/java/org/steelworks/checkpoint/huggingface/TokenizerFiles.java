@@ -14,8 +14,8 @@ import org.steelworks.checkpoint.format.FormatException;
 import org.steelworks.core.digest.CanonicalJson;
 
 /**
- * The tokenizer's files of a Hugging Face folder. The chat template is given both ways, as {@code chat_template.jinja}
- * and inside {@code tokenizer_config.json}, because some readers know only one of them.
+ * Collects the tokenizer files for an export. The chat template is written to both {@code chat_template.jinja} and
+ * {@code tokenizer_config.json}, because some readers support only one.
  */
 final class TokenizerFiles {
     private static final String TOKENIZER = "tokenizer.json";
@@ -35,15 +35,15 @@ final class TokenizerFiles {
             "mask_token",
             "additional_special_tokens");
 
-    /** Older tokenizers are these files instead of the one; transformers loads both. */
+    /** Older tokenizers have these files instead of {@code tokenizer.json}. Transformers loads either form. */
     private static final List<String> VOCABULARY = List.of("vocab.json", "merges.txt");
 
     private TokenizerFiles() {}
 
     /**
-     * What an exported folder holds of the tokenizer in {@code folder}, by file name.
+     * Returns the files to export for the tokenizer in {@code folder}, by name.
      *
-     * @param chat replaces the tokenizer's chat template, or null
+     * @param chat overrides the tokenizer's chat template, or null
      */
     static Map<String, byte[]> read(Path folder, ModelUsage.Chat chat) throws IOException {
         if (!VOCABULARY.stream().allMatch(name -> Files.isRegularFile(folder.resolve(name)))) {

@@ -9,17 +9,16 @@ import org.steelworks.core.model.Parameter;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.tensor.Bfloat16;
 
-/** Where the fp32 weights of a model come from, range by range. Not thread-safe. */
+/** Provides a model's weights as ranges of fp32 values. Not thread-safe. */
 public interface WeightSource {
     /**
-     * Fills {@code out} up to its limit with fp32 little-endian.
+     * Fills {@code out} up to its limit with little-endian fp32.
      *
-     * @param first first element inside the parameter
-     * @throws IOException where the source cannot be read
+     * @param first the element offset within the parameter
      */
     void read(Parameter parameter, long first, ByteBuffer out) throws IOException;
 
-    /** As {@link #read}, but rounded to bf16. It takes no memory that grows with the range. */
+    /** Like {@link #read}, but rounds to bf16. Uses a bounded amount of memory. */
     default void readBf16(Parameter parameter, long first, ByteBuffer out) throws IOException {
         int piece = Math.min(1 << 18, out.remaining() / Short.BYTES);
         ByteBuffer wide = ByteBuffer.allocate(piece * Float.BYTES).order(ByteOrder.LITTLE_ENDIAN);

@@ -15,8 +15,8 @@ import org.steelworks.core.digest.Digest128;
 import org.steelworks.core.digest.DigestStream;
 
 /**
- * What a reader knew at a position of a file that only grows, so that the next reader can start there. It is only a cache. It counts
- * while the file has the same bytes just before that position, and short files have none. Owned by one thread.
+ * Caches a reader's state at an offset of an append-only file, so that the next reader can start there. A bookmark is
+ * valid only while the bytes just before that offset are unchanged. Short files have none. Not thread-safe.
  */
 public final class Bookmark {
     /** The folder with the bookmarks, beside their files. */
@@ -36,7 +36,7 @@ public final class Bookmark {
     private final String name;
     private long position;
 
-    /** @param name differs for each kind of reader in the folder */
+    /** @param name the bookmark's name, unique for each kind of reader in the folder */
     public Bookmark(Store store, String folder, String file, String name) {
         this.store = store;
         this.file = AtomicPublish.join(folder, file);

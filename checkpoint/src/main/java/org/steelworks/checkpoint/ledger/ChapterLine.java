@@ -19,11 +19,13 @@ import org.steelworks.core.generation.Fingerprint;
 import org.steelworks.core.ledger.Fork;
 
 /**
- * The line of the ledger with which a chapter begins: {@code {"chapter":2,"after_step":20,"supersedes":{"from":21,"to":26},
- * "differs":"threads was 1, now 2","fingerprint":{…}}}. Lines before it of the steps that it supersedes count no more;
- * {@code supersedes} is null where there are none. Like a step's line it has no time. The chapter with which a fork begins also
- * has {@code "fork":{"parent":…,"step":20,"changes":{KEY:{"from":…,"to":…}}}}. Its
- * {@code fingerprint} is null if no file of the parent named one.
+ * Reads and writes the ledger line that starts a chapter:
+ * {@code {"chapter":2,"after_step":20,"supersedes":{"from":21,"to":26}, "differs":"threads was 1, now
+ * 2","fingerprint":{…}}}. Earlier lines for the superseded steps become invalid. {@code supersedes} is null if there
+ * are none. Like a step line, it has no timestamp.
+ *
+ * <p>A fork's first chapter also has {@code "fork":{"parent":…,"step":20,"changes":{KEY:{"from":…,"to":…}}}}. Its
+ * {@code fingerprint} is null if no file of the parent recorded one.
  */
 final class ChapterLine {
     private static final String CHAPTER = "chapter";
@@ -87,9 +89,9 @@ final class ChapterLine {
     }
 
     /**
-     * The last one in a ledger, or null. Only looks for such lines, so that it is quick.
+     * Returns the last chapter in a ledger, or null. For speed, only chapter lines are parsed.
      *
-     * @param known of the ledger's beginning, or null
+     * @param known the bookmarked state to resume scanning from, or null
      */
     static Chapter last(Store.Input ledger, String name, RecordPlaces.State known) throws IOException {
         byte[] beginning = ("{\"" + CHAPTER + "\":").getBytes(StandardCharsets.UTF_8);
@@ -127,7 +129,7 @@ final class ChapterLine {
         return last;
     }
 
-    /** Reads a line; {@code name} and {@code number} say in the failure where it stands. */
+    /** Parses a chapter line. {@code name} and {@code number} locate it in error messages. */
     static Chapter read(ObjectNode line, String name, long number) {
         JsonNode chapter = line.path(CHAPTER);
         JsonNode after = line.path("after_step");

@@ -11,17 +11,17 @@ import org.steelworks.checkpoint.store.Store;
 import org.steelworks.core.digest.CanonicalJson;
 
 /**
- * A file of one JSON object per line that only grows: metrics and events. Opening cuts a torn last line (no line end, or
- * not JSON); a damaged line before it is refused. Owned by one thread; {@link #durableLines} may be read by any.
+ * An append-only JSON Lines file, used for metrics and events. Opening it truncates a torn last line (unterminated or
+ * invalid JSON) and fails on any earlier damaged line. Only one thread may use it, but any thread may read
+ * {@link #durableLines}.
  *
- * <p>Lines of a run's later chapters say so under the key {@code chapter}; a step of theirs supersedes what earlier
- * chapters say of it and of later steps.
+ * <p>Lines after a run's first chapter carry the key {@code chapter}. Such a line supersedes the lines of earlier
+ * chapters for the same and later steps.
  */
 public final class JsonLinesFile implements Closeable {
-    /** Longest line, bytes. */
     public static final int MAX_LINE_BYTES = 1 << 22;
 
-    /** Key of the chapter in lines of any but the first. */
+    /** The key of the chapter number. Lines of the first chapter omit it. */
     public static final String CHAPTER = "chapter";
 
     private static final String STEP = "step";
@@ -48,21 +48,21 @@ public final class JsonLinesFile implements Closeable {
         this.chapter = scan.chapter();
     }
 
-    /** What is told of each whole line that is read or appended. */
+    /** Receives each complete line that is read or appended. */
     interface LineVisitor {
         void line(long number, long offset, ObjectNode line);
     }
 
     /**
-     * Opens or creates a file. What is left of it is forced to the disk first.
+     * Opens or creates a file, and fsyncs its existing content.
      *
-     * @param folder folder in the store, created where missing
+     * @param folder the folder in the store, created if missing
      */
     public static JsonLinesFile open(Store store, String folder, String file) throws IOException {
         return open(store, folder, file, plainScan(store, folder, file), () -> {});
     }
 
-    /** The same for a file that gets long. It keeps a {@link Bookmark}, and checks only the lines after it. */
+    /** Opens or creates a file that may grow large. Maintains a {@link Bookmark} and checks only the lines after it. */
     public static JsonLinesFile openAtBookmark(Store store, String folder, String file) throws IOException {
         LineScan scan = plainScan(store, folder, file);
         Bookmark mark = new Bookmark(store, folder, file, file);
@@ -98,10 +98,10 @@ public final class JsonLinesFile implements Closeable {
     }
 
     /**
-     * Adds a line; it survives a power cut after the next {@link #sync}.
+     * Appends a line, which is durable after the next {@link #sync}.
      *
-     * @throws IOException where the disk refused, such as a full one: the file keeps its whole lines, and the same line
-     *     may be given again later
+     * @throws IOException if the write fails, for example on a full disk; complete lines are kept and the call may be
+     *     retried
      */
     public void append(ObjectNode line) throws IOException {
         append(line, 0);
@@ -123,18 +123,21 @@ public final class JsonLinesFile implements Closeable {
         }
     }
 
-    /** A write that failed half-way left the start of a line. */
+    /** Truncates the partial line that a failed write left. */
     private void cutBrokenLine() throws IOException {
         out.close();
         out = store.append(path, scan.wholeBytes());
     }
 
-    /** Adds a line with a key {@code step} unless that step, or a later one, is there already; says whether it did. */
+    /**
+     * Appends a line with a {@code step} key, unless that step or a later one is already present. Returns whether it
+     * was appended.
+     */
     public boolean appendStep(ObjectNode line) throws IOException {
         return appendStep(line, 0);
     }
 
-    /** The same, with {@code padding} spaces after the object. */
+    /** Like {@link #appendStep(ObjectNode)}, with {@code padding} spaces after the object. */
     public boolean appendStep(ObjectNode line, int padding) throws IOException {
         if (!line.path(STEP).isIntegralNumber()) {
             throw new IllegalArgumentException(name + ": the line has no whole number under key step: " + line);
@@ -146,7 +149,7 @@ public final class JsonLinesFile implements Closeable {
         return true;
     }
 
-    /** The next lines are of another chapter, whose first step comes behind {@code step}. */
+    /** Starts chapter {@code next}, whose first step follows {@code step}. */
     public void begin(long next, long step) {
         chapter = next;
         lastStep = Math.min(lastStep, step);
@@ -158,10 +161,10 @@ public final class JsonLinesFile implements Closeable {
     }
 
     /**
-     * Forces all lines to the disk.
+     * Fsyncs all lines.
      *
-     * @throws IOException where that failed; what was written since the last success may be lost without a further
-     *     error, so the file must be opened again
+     * @throws IOException if the sync fails; lines since the last successful sync may then be lost silently, so the
+     *     file must be reopened
      */
     public void sync() throws IOException {
         if (syncFailed) {
@@ -185,12 +188,15 @@ public final class JsonLinesFile implements Closeable {
         return durableLines;
     }
 
-    /** Largest {@code step} of any line of the newest chapter, or what it began behind; 0 where there is none. */
+    /**
+     * Returns the highest step of the newest chapter, or the step after which it began if it is empty. Returns 0 if
+     * there are no steps.
+     */
     public long lastStep() {
         return lastStep;
     }
 
-    /** What was cut off when the file was opened, or null. */
+    /** Describes the torn line that was truncated on opening, or returns null. */
     public String cut() {
         return scan.cut();
     }

@@ -8,7 +8,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import org.steelworks.checkpoint.store.Store;
 
-/** Reads whole lines forward from a known place. Sees the file as long as it was when opened. */
+/** Reads complete lines sequentially from a known offset. Does not see data appended after the file was opened. */
 final class LineCursor implements Closeable {
     private final Store.Input in;
     private final String name;

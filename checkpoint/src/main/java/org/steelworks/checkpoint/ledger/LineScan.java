@@ -8,7 +8,7 @@ import java.nio.charset.StandardCharsets;
 import org.steelworks.checkpoint.format.FormatException;
 import org.steelworks.checkpoint.store.Store;
 
-/** Reads a file of JSON lines and finds where its whole lines stop. */
+/** Scans a JSON Lines file and finds the end of its last complete line. */
 final class LineScan {
     private static final int PIECE_BYTES = 1 << 16;
 
@@ -26,7 +26,7 @@ final class LineScan {
         this.visitor = visitor;
     }
 
-    /** What is known of the first {@code bytes} of a file. */
+    /** The scan state after the first {@code bytes} of a file. */
     record State(long bytes, long lines, long lastStep, long chapter) {}
 
     State state() {
@@ -86,7 +86,7 @@ final class LineScan {
         add(object, nextLine);
     }
 
-    /** Takes the next whole line, which ends at {@code nextLine}. */
+    /** Records the next complete line, which ends at byte {@code nextLine}. */
     void add(ObjectNode object, long nextLine) {
         lines++;
         long of = object.path(JsonLinesFile.CHAPTER).asLong(chapter);

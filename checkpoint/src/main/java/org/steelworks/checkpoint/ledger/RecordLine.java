@@ -8,7 +8,7 @@ import org.steelworks.core.digest.Digest128;
 import org.steelworks.core.ledger.StepRecord;
 import org.steelworks.core.spec.Keyed;
 
-/** A step as a line of the ledger; keys in a fixed order so that equal ledgers are equal files. */
+/** Converts between step records and ledger lines. Keys have a fixed order, so equal ledgers are byte-identical. */
 final class RecordLine {
     private RecordLine() {}
 
@@ -27,7 +27,7 @@ final class RecordLine {
         return line;
     }
 
-    /** Reads a line; {@code name} and {@code number} say in the failure where it stands. */
+    /** Parses a step line. {@code name} and {@code number} locate it in error messages. */
     static StepRecord read(ObjectNode line, String name, long number) {
         try {
             JsonNode weights = line.path("weights");

@@ -14,21 +14,21 @@ import org.steelworks.core.ledger.Fork;
 import org.steelworks.core.ledger.StepRecord;
 
 /**
- * Where in a ledger the steps of a run's valid history lie, and the steps read from there; reading in order is fast. What a
- * later chapter supersedes is not found any more. Owned by one thread.
+ * A sparse index from steps to ledger offsets, used to read step records. Sequential reads are fast. Steps superseded
+ * by a later chapter are excluded. Not thread-safe.
  */
 final class RecordPlaces implements Closeable {
-    /** Every so many lines the place of a line is remembered. */
+    /** The number of lines between index entries. */
     private static final int INDEX_EVERY = 1024;
 
-    /** Steps whose lines follow one another, up to the next part or the newest step. */
+    /** A range of steps on consecutive lines. It ends at the next part or the newest step. */
     record Part(long firstStep, long firstLine, List<Long> index) {
         long line(long step) {
             return firstLine + step - firstStep;
         }
     }
 
-    /** What the ledger's {@link Bookmark} holds. */
+    /** The state saved in the ledger's {@link Bookmark}. */
     record State(
             LineScan.State scan,
             List<Chapter> chapters,
@@ -41,9 +41,9 @@ final class RecordPlaces implements Closeable {
     private final String path;
     private final String name;
     private final List<Chapter> chapters = new ArrayList<>(List.of(Chapter.first(null)));
-    /** By the number of the chapter that they began. */
+    /** Keyed by the number of the fork's first chapter. */
     private final Map<Long, Fork> forks = new TreeMap<>();
-    /** By their first steps. */
+    /** Sorted by first step. */
     private final List<Part> parts = new ArrayList<>();
 
     private long lastStep;
@@ -62,7 +62,7 @@ final class RecordPlaces implements Closeable {
         return new State(scan.state(), chapters, forks, parts, lastStep, partEnded);
     }
 
-    /** Before the first line: takes over what is known of the ledger's beginning. */
+    /** Restores the index from a bookmark. Call before scanning any line. */
     void restore(State state) {
         chapters.clear();
         chapters.addAll(state.chapters());
@@ -72,7 +72,7 @@ final class RecordPlaces implements Closeable {
         partEnded = state.partEnded();
     }
 
-    /** A line that is there. */
+    /** Validates a ledger line and adds it to the index. */
     void scanned(long number, long offset, ObjectNode line) {
         if (ChapterLine.is(line)) {
             begun(ChapterLine.read(line, name, number), number);
@@ -94,7 +94,7 @@ final class RecordPlaces implements Closeable {
                     + chapter().number() + " is at step " + lastStep
                     + ": the ledger is damaged");
         }
-        // steps beyond the chapter's beginning count no more
+        // The new chapter supersedes everything after its starting step.
         chapters.removeIf(older -> older.number() > 1 && older.step() >= chapter.step());
         chapters.add(chapter);
         forks.values().removeIf(fork -> fork.step() > chapter.step());
@@ -103,7 +103,7 @@ final class RecordPlaces implements Closeable {
         partEnded = true;
     }
 
-    /** The line {@code number} of {@code step}, the newest one, begins at {@code offset}. */
+    /** Indexes the newest step, whose line {@code number} starts at byte {@code offset}. */
     private void remember(long step, long number, long offset) {
         if (partEnded) {
             parts.add(new Part(step, number, new ArrayList<>()));
@@ -116,7 +116,7 @@ final class RecordPlaces implements Closeable {
         lastStep = step;
     }
 
-    /** Newest step, 0 where there is none. */
+    /** Returns the newest step, or 0 if there is none. */
     long lastStep() {
         return lastStep;
     }
@@ -126,7 +126,7 @@ final class RecordPlaces implements Closeable {
         return chapters.get(chapters.size() - 1);
     }
 
-    /** The first chapter, those of which steps still count, and the newest. */
+    /** Returns the first chapter, the newest one, and all others that still have valid steps. */
     List<Chapter> chapters() {
         return List.copyOf(chapters);
     }

@@ -12,25 +12,28 @@ import org.steelworks.core.ledger.ReplayRule;
 import org.steelworks.core.ledger.StepRecord;
 
 /**
- * {@code ledger.jsonl}: one line per stable step, steps 1, 2, 3, … without a gap, only ever added to. A step that is
- * there already is compared, never written again. A chapter but the first begins with a line of its own and goes on behind
- * its opening step; lines of later steps before it stay, are superseded and count no more. Owned by one thread; {@link
- * #durableThrough} may be read by any.
+ * The append-only {@code ledger.jsonl}, with one line per stable step, numbered from 1 without gaps. A step that is
+ * already recorded is compared with its line and never rewritten.
+ *
+ * <p>Each chapter after the first starts with a chapter line and continues after its starting step. Earlier lines of
+ * later steps remain in the file but are superseded.
+ *
+ * <p>Only one thread may use it, but any thread may read {@link #durableThrough}.
  */
 public final class StepLedgerFile implements Closeable {
     /** Name of the file in a run's folder. */
     public static final String FILE = "ledger.jsonl";
 
-    /** What became of a record. */
+    /** The result of recording a step. */
     public sealed interface Answer {}
 
-    /** It is the newest line now; durable after the next {@link #sync}. */
+    /** The step was appended. It is durable after the next {@link #sync}. */
     public record Appended(long step) implements Answer {}
 
-    /** The step was there and is the same. */
+    /** The step was already recorded with the same content. */
     public record Repeated(String reason) implements Answer {}
 
-    /** The step was there and is not the same; the file is as it was. */
+    /** The step was already recorded with different content. The file is unchanged. */
     public record Differs(String reason) implements Answer {}
 
     private final String name;
@@ -46,10 +49,11 @@ public final class StepLedgerFile implements Closeable {
     }
 
     /**
-     * Opens or creates the ledger of a run, cutting a torn last line. Reads only the lines after its {@link Bookmark}.
+     * Opens or creates a run's ledger and truncates a torn last line. Reads only the lines after its {@link Bookmark}.
      *
      * @param folder the run's folder in the store
-     * @throws org.steelworks.checkpoint.format.FormatException where a line before the last is damaged or a step is missing
+     * @throws org.steelworks.checkpoint.format.FormatException if a line before the last is damaged or a step is
+     *     missing
      */
     public static StepLedgerFile open(Store store, String folder) throws IOException {
         String path = AtomicPublish.join(folder, FILE);
@@ -70,9 +74,9 @@ public final class StepLedgerFile implements Closeable {
     }
 
     /**
-     * Records a stable step: adds it, or compares it with what was recorded before.
+     * Appends a stable step, or compares it with the existing record.
      *
-     * @throws IllegalArgumentException where steps before it were never recorded
+     * @throws IllegalArgumentException if earlier steps are missing
      */
     public Answer record(StepRecord record) throws IOException {
         if (record.step() > lastStep() + 1) {
@@ -90,9 +94,9 @@ public final class StepLedgerFile implements Closeable {
     }
 
     /**
-     * Begins the next chapter; durable once this returns. Steps recorded beyond its opening step are superseded.
+     * Durably starts the next chapter, which supersedes the steps recorded after its starting step.
      *
-     * @throws IOException where the disk refused: the chapter may have begun or not, so the file must be opened again
+     * @throws IOException if the write fails; the chapter may or may not have begun, so the file must be reopened
      */
     public void begin(Chapter chapter) throws IOException {
         if (chapter.number() != chapter().number() + 1 || chapter.step() > lastStep()) {
@@ -104,9 +108,9 @@ public final class StepLedgerFile implements Closeable {
     }
 
     /**
-     * Begins the chapter of a fork after the newest step; durable once this returns.
+     * Durably starts a fork's chapter after the newest step.
      *
-     * @param fingerprint of the workers that computed that step, or null if that is not known
+     * @param fingerprint the fingerprint of the workers that computed that step, or null if unknown
      */
     public void fork(Fork fork, Fingerprint fingerprint) throws IOException {
         if (fork.step() != lastStep()) {
@@ -118,12 +122,12 @@ public final class StepLedgerFile implements Closeable {
         sync();
     }
 
-    /** The newest chapter; the ledger does not know the fingerprint of the first. */
+    /** Returns the newest chapter. The ledger stores no fingerprint for the first chapter. */
     public Chapter chapter() {
         return places.chapter();
     }
 
-    /** The first chapter, those of which steps still count, and the newest, in order. */
+    /** Returns the first chapter, all that still have valid steps, and the newest, in order. */
     public List<Chapter> chapters() {
         return places.chapters();
     }
@@ -140,17 +144,17 @@ public final class StepLedgerFile implements Closeable {
         durable = written;
     }
 
-    /** Newest recorded step, 0 where there is none. */
+    /** Returns the newest recorded step, or 0 if there is none. */
     public long lastStep() {
         return places.lastStep();
     }
 
-    /** Newest step that survives a power cut, 0 where there is none. */
+    /** Returns the newest durable step, or 0 if there is none. */
     public long durableThrough() {
         return durable;
     }
 
-    /** What was cut off when the file was opened, or null. */
+    /** Describes the torn line that was truncated on opening, or returns null. */
     public String cut() {
         return lines.cut();
     }

@@ -14,8 +14,8 @@ import org.steelworks.core.ledger.Fork;
 import org.steelworks.core.ledger.StepRecord;
 
 /**
- * A run's {@code ledger.jsonl} as it was when opened, read and left as it is: a torn last line does not count and stays.
- * The run may go on meanwhile. Owned by one thread.
+ * A read-only snapshot of a run's {@code ledger.jsonl}. A torn last line is ignored, and the run may keep appending.
+ * Not thread-safe.
  */
 public final class StepLedgerReader implements Closeable {
     private static final int END_BYTES = 1 << 16;
@@ -27,11 +27,12 @@ public final class StepLedgerReader implements Closeable {
     }
 
     /**
-     * Opens the ledger of a run.
+     * Opens a run's ledger.
      *
      * @param folder the run's folder in the store
-     * @throws NoSuchFileException where there is none
-     * @throws org.steelworks.checkpoint.format.FormatException where a line before the last is damaged or a step missing
+     * @throws NoSuchFileException if there is no ledger
+     * @throws org.steelworks.checkpoint.format.FormatException if a line before the last is damaged or a step is
+     *     missing
      */
     public static StepLedgerReader open(Store store, String folder) throws IOException {
         String path = AtomicPublish.join(folder, StepLedgerFile.FILE);
@@ -48,7 +49,8 @@ public final class StepLedgerReader implements Closeable {
     }
 
     /**
-     * Newest step of a run's ledger, 0 where there is none. Reads the end of the file alone, unless that is damaged.
+     * Returns the newest step of a run's ledger, or 0 if there is none. Reads only the tail of the file, unless the
+     * tail is damaged.
      *
      * @param folder the run's folder in the store
      */
@@ -62,7 +64,7 @@ public final class StepLedgerReader implements Closeable {
             ByteBuffer end = ByteBuffer.allocate((int) (in.size() - start));
             in.read(start, end);
             String text = new String(end.array(), StandardCharsets.UTF_8);
-            // a line without its end was torn by a crash
+            // Ignore an unterminated line left by a crash.
             text = text.substring(0, text.lastIndexOf('\n') + 1);
             int before = text.lastIndexOf('\n', text.length() - 2);
             if (text.endsWith("\n") && (before >= 0 || start == 0)) {
@@ -70,7 +72,7 @@ public final class StepLedgerReader implements Closeable {
                 return last.path("step").asLong(last.path("after_step").asLong());
             }
         } catch (IllegalArgumentException torn) {
-            // the last whole line is further up
+            // The last line is damaged. Fall back to a full scan.
         }
         try (StepLedgerReader whole = open(store, folder)) {
             return whole.lastStep();
@@ -78,7 +80,8 @@ public final class StepLedgerReader implements Closeable {
     }
 
     /**
-     * The chapter that a run is in, as its ledger has it; the first one, without a fingerprint, also where there is no ledger.
+     * Returns the run's current chapter according to its ledger. Without a ledger or a chapter line, returns the first
+     * chapter with no fingerprint.
      *
      * @param folder the run's folder in the store
      */
@@ -98,7 +101,7 @@ public final class StepLedgerReader implements Closeable {
         return Chapter.first(null);
     }
 
-    /** Newest step, 0 where there is none. */
+    /** Returns the newest step, or 0 if there is none. */
     public long lastStep() {
         return places.lastStep();
     }
@@ -108,17 +111,20 @@ public final class StepLedgerReader implements Closeable {
         return places.read(step);
     }
 
-    /** The first chapter, which has no fingerprint here, those of which steps still count, and the newest, in order. */
+    /** Returns the first chapter (without a fingerprint), all that still have valid steps, and the newest, in order. */
     public List<Chapter> chapters() {
         return places.chapters();
     }
 
-    /** The {@link #chapters} that a replay cannot enter from the chapter before: all but those that begin a fork. */
+    /**
+     * Returns the {@link #chapters} that must be replayed separately from their predecessor. This excludes chapters
+     * that begin a fork.
+     */
     public List<Chapter> replayChapters() {
         return chapters().stream().filter(chapter -> !places.isFork(chapter)).toList();
     }
 
-    /** Where the run and its ancestors left their parents, oldest first. */
+    /** Returns the fork points of the run and its ancestors, oldest first. */
     public List<Fork> forks() {
         return places.forks();
     }

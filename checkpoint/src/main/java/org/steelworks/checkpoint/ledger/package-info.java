@@ -1,2 +1,2 @@
-/** The ledger's file. */
+/** Reads and writes the step ledger and other append-only JSON Lines files. */
 package org.steelworks.checkpoint.ledger;

@@ -1,13 +1,13 @@
 package org.steelworks.checkpoint.policy;
 
 /**
- * When a group of ledger lines is forced to disk: after so many, or so long after the first of them.
+ * Decides when to fsync ledger lines, by their count and age.
  *
- * @param lines most lines left unforced
- * @param periodNs longest time a line stays unforced, nanoseconds
+ * @param lines the maximum number of unsynced lines
+ * @param periodNs the maximum time that a line stays unsynced, in nanoseconds
  */
 public record FlushSchedule(int lines, long periodNs) {
-    /** 5 lines or 1 s: at 2.3 ms per flush under 1 % of a step of 350 ms. */
+    /** Flushes every 5 lines or 1 s. A 2.3 ms flush costs under 1% of a 350 ms step. */
     public static final FlushSchedule DEFAULT = new FlushSchedule(5, 1_000_000_000L);
 
     /** Whether to flush now, and why. */
@@ -20,10 +20,8 @@ public record FlushSchedule(int lines, long periodNs) {
     }
 
     /**
-     * Decides.
-     *
-     * @param unforced lines written and not forced yet
-     * @param oldestAgeNs age of the oldest of them
+     * @param unforced the number of lines written but not yet synced
+     * @param oldestAgeNs the age of the oldest such line
      */
     public Decision decide(int unforced, long oldestAgeNs) {
         if (unforced == 0) {

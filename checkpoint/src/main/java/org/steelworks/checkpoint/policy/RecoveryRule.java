@@ -9,12 +9,12 @@ import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
 
 /**
- * Which checkpoint a run starts from: the newest that is complete, belongs to the run and whose every checksum holds.
- * Checking checksums reads whole files, so the rule asks for them one checkpoint at a time: the caller answers a
- * {@link Verify} by deciding again with that candidate's checksums known.
+ * Chooses the checkpoint to resume from: the newest one that is complete, belongs to the run and has valid checksums.
+ * Verification reads whole files, so the rule requests it for one checkpoint at a time. On {@link Verify}, the caller
+ * verifies that candidate and calls the rule again.
  */
 public final class RecoveryRule {
-    /** What is known of a candidate's checksums. */
+    /** The verification state of a candidate. {@code HOLD} means that all checksums match. */
     public enum Checksums {
         UNKNOWN,
         HOLD,
@@ -24,12 +24,12 @@ public final class RecoveryRule {
     /**
      * A folder that may be a checkpoint.
      *
-     * @param step from the folder's name
-     * @param incomplete why it cannot be read at all, or null
-     * @param recipeDigest of its run, null where incomplete
-     * @param fingerprint of its run, null where incomplete
-     * @param checksums what is known
-     * @param checksumFault the first fault found, or null
+     * @param step the step in the folder's name
+     * @param incomplete why the folder is unreadable, or null
+     * @param recipeDigest the checkpoint's recipe digest, or null if unreadable
+     * @param fingerprint the checkpoint's fingerprint, or null if unreadable
+     * @param checksums the verification state
+     * @param checksumFault the first verification error, or null
      */
     public record Candidate(
             long step,
@@ -43,12 +43,12 @@ public final class RecoveryRule {
             return new Candidate(step, reason, null, null, Checksums.UNKNOWN, null);
         }
 
-        /** A readable manifest whose checksums were not looked at. */
+        /** A candidate with a readable manifest and unverified checksums. */
         public static Candidate readable(long step, String recipeDigest, Fingerprint fingerprint) {
             return new Candidate(step, null, recipeDigest, fingerprint, Checksums.UNKNOWN, null);
         }
 
-        /** The same with checksums checked; {@code fault} is null where all hold. */
+        /** Returns a copy with the verification result. {@code fault} is null if all checksums match. */
         public Candidate checked(String fault) {
             Checksums found = fault == null ? Checksums.HOLD : Checksums.FAIL;
             return new Candidate(step, incomplete, recipeDigest, fingerprint, found, fault);
@@ -56,47 +56,46 @@ public final class RecoveryRule {
     }
 
     /**
-     * What the run is.
+     * The requirements that a checkpoint must meet.
      *
-     * @param recipeDigest of the recipe
-     * @param fingerprint of the present workers, or null where any will do
-     * @param opening step that the run's chapter began behind: its checkpoint is the chapter's own whatever fingerprint it
-     *     has, earlier ones are not; 0 for the first chapter
-     * @param forced take a checkpoint of another recipe or fingerprint too; the run is then not bit-exact
+     * @param recipeDigest the run's recipe digest
+     * @param fingerprint the current workers' fingerprint, or null to accept any
+     * @param opening the step after which the current chapter began, or 0 for the first chapter. That step's checkpoint
+     *     is accepted with any fingerprint, and earlier ones are rejected
+     * @param forced whether to accept another recipe or fingerprint, at the cost of bit-exactness
      */
     public record Wanted(String recipeDigest, Fingerprint fingerprint, long opening, boolean forced) {
 
-        /** A run in the chapter {@code present}. */
+        /** Returns the requirements of a run in the given chapter. */
         public static Wanted of(String recipeDigest, Chapter present) {
             return new Wanted(recipeDigest, present.fingerprint(), present.step(), false);
         }
     }
 
-    /** The answer. */
     public sealed interface Decision {
-        /** A sentence, with why newer ones were passed over. */
+        /** Explains the decision, including why newer checkpoints were skipped. */
         Reason reason();
     }
 
-    /** Check the checksums of this one, then decide again. */
+    /** Verify this step's checkpoint, then call the rule again. */
     public record Verify(long step, Reason reason) implements Decision {}
 
     /**
-     * Start from this one.
+     * Resume from this step's checkpoint.
      *
-     * @param exact false where recipe or fingerprint differ and it was forced
+     * @param exact false if it was forced despite a different recipe or fingerprint
      */
     public record Take(long step, boolean exact, Reason reason) implements Decision {}
 
-    /** None can be used: start from step 0, as the recipe initialises it. */
+    /** No checkpoint is usable. Initialise step 0 from the recipe. */
     public record StartFresh(Reason reason) implements Decision {}
 
-    /** None can be used, and the chapter does not begin with step 0: the run cannot go on in it. */
+    /** No checkpoint is usable and the chapter began after step 0, so the run cannot continue in this chapter. */
     public record Lost(Reason reason) implements Decision {}
 
     private RecoveryRule() {}
 
-    /** Decides over candidates in any order. */
+    /** Chooses among the candidates, which may be in any order. */
     public static Decision decide(List<Candidate> candidates, Wanted wanted) {
         List<Candidate> newestFirst = new ArrayList<>(candidates);
         newestFirst.sort(Comparator.comparingLong(Candidate::step).reversed());

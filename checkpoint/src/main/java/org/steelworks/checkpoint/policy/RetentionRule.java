@@ -5,8 +5,8 @@ import java.util.List;
 import java.util.function.LongPredicate;
 
 /**
- * Which published checkpoints go: all that are older than the newest K valid ones. So the last valid one never goes. Timed
- * checkpoints do not count against the others, so up to 2 K are kept.
+ * Chooses the checkpoints to delete: all that are older than the newest K valid ones. The last valid checkpoint is
+ * therefore never deleted. Timed checkpoints do not evict the others, so up to 2K are kept.
  */
 public final class RetentionRule {
     /**
@@ -18,10 +18,8 @@ public final class RetentionRule {
     public record Published(long step, boolean valid, boolean timed) {}
 
     /**
-     * What to delete.
-     *
-     * @param delete steps, oldest first
-     * @param reason why these and no others
+     * @param delete the steps to delete, oldest first
+     * @param reason an explanation of the choice
      */
     public record Decision(List<Long> delete, String reason) {
         public Decision {
@@ -32,10 +30,8 @@ public final class RetentionRule {
     private RetentionRule() {}
 
     /**
-     * Decides.
-     *
-     * @param published in any order
-     * @param keep newest valid checkpoints to keep, at least 1
+     * @param published the checkpoints, in any order
+     * @param keep the number of valid checkpoints to keep, at least 1
      */
     public static Decision decide(List<Published> published, int keep) {
         return decide(published, keep, step -> false);

@@ -3,11 +3,11 @@ package org.steelworks.checkpoint.policy;
 import org.steelworks.core.spec.CheckpointSpec;
 
 /**
- * At which steps a run saves: multiples of {@code checkpoint.every_steps} and the last step. A function of recipe and
- * step alone, so every worker knows it without being told.
+ * Schedules checkpoints at multiples of {@code checkpoint.every_steps} and at the last step. The schedule depends only
+ * on the recipe and the step, so workers need no coordination to follow it.
  *
- * @param everySteps steps between checkpoints
- * @param lastStep last step of the run
+ * @param everySteps the number of steps between checkpoints
+ * @param lastStep the run's last step
  */
 public record SaveSchedule(long everySteps, long lastStep) {
     /** Whether a checkpoint is due after a step, and why. */
@@ -24,7 +24,7 @@ public record SaveSchedule(long everySteps, long lastStep) {
         return new SaveSchedule(spec.everySteps(), lastStep);
     }
 
-    /** Decides for the state after {@code step}. */
+    /** Decides whether to save after {@code step}. */
     public Decision decide(long step) {
         if (step < 1 || step > lastStep) {
             return new Decision(false, "step " + step + " is not one of the run's steps 1.." + lastStep);
@@ -38,7 +38,7 @@ public record SaveSchedule(long everySteps, long lastStep) {
         return new Decision(false, "the next checkpoint is due at step " + next(step));
     }
 
-    /** The first step behind {@code step} at which one is due; the last step where none is. */
+    /** Returns the next scheduled step after {@code step}, capped at the last step. */
     public long next(long step) {
         return Math.min((Math.max(step, 0) / everySteps + 1) * everySteps, lastStep);
     }

@@ -4,8 +4,8 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 
 /**
- * The only way a file or folder appears under its final name: temp, write, force, rename, force the folder's names. A
- * crash in between leaves the old state or the new one.
+ * Publishes a file or folder atomically: writes under a temporary name, fsyncs, renames, and fsyncs the parent folder.
+ * A crash leaves either the old state or the new one.
  */
 public record AtomicPublish(Store store) {
 
@@ -21,9 +21,9 @@ public record AtomicPublish(Store store) {
     }
 
     /**
-     * Renames a folder whose files are all forced already. The new name must be free.
+     * Publishes a folder whose files are already synced. The new name must not exist.
      *
-     * @param parent folder that holds both names
+     * @param parent the folder that contains both names
      */
     public void folder(String parent, String temporary, String name) throws IOException {
         store.syncFolder(join(parent, temporary));

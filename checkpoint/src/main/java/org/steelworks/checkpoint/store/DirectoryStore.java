@@ -14,7 +14,10 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.steelworks.core.io.Disk;
 
-/** Files under a folder of this machine. Paths that would leave the folder are refused; links are not followed. */
+/**
+ * A {@link Store} backed by a local folder. Rejects paths that escape the folder, and does not open a file that is a
+ * symbolic link.
+ */
 public final class DirectoryStore implements Store {
     private final Path root;
 

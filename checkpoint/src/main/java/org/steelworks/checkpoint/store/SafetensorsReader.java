@@ -42,7 +42,7 @@ public final class SafetensorsReader implements Closeable {
         return header;
     }
 
-    /** What users call the file. */
+    /** Returns the file name for messages. */
     public String name() {
         return name;
     }

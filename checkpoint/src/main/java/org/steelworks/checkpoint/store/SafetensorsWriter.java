@@ -20,7 +20,7 @@ public final class SafetensorsWriter implements Closeable {
         this.name = name;
     }
 
-    /** Creates the file, in place of any of that name, and writes the header. */
+    /** Creates or replaces the file and writes the header. */
     public static SafetensorsWriter create(Store store, String path, SafetensorsHeader header) throws IOException {
         Store.Output out = store.create(path);
         try {
@@ -33,7 +33,7 @@ public final class SafetensorsWriter implements Closeable {
         return new SafetensorsWriter(header, out, store.describe(path));
     }
 
-    /** Adds data bytes, little-endian, at the present position; advances the buffer. */
+    /** Appends little-endian tensor data and advances the buffer. */
     public void write(ByteBuffer bytes) throws IOException {
         if (out.size() + bytes.remaining() > header.fileBytes()) {
             throw new IllegalStateException(name + ": " + (out.size() + bytes.remaining())
@@ -42,12 +42,12 @@ public final class SafetensorsWriter implements Closeable {
         out.write(bytes);
     }
 
-    /** First byte in the file of the data that is written next. */
+    /** Returns the file offset of the next write. */
     public long position() {
         return out.size();
     }
 
-    /** Checks that all announced data was written, and forces it to the disk. */
+    /** Checks that all data declared in the header was written, and fsyncs the file. */
     public void finish() throws IOException {
         if (out.size() != header.fileBytes()) {
             throw new IllegalStateException(

@@ -6,11 +6,11 @@ import java.nio.ByteBuffer;
 import java.util.List;
 
 /**
- * Files under one root. Paths are relative, with {@code /}; the empty path is the root. Content of a file survives a
- * power cut from {@link Output#sync} on, its name (and a rename) from {@link #syncFolder} of the folder that holds it on.
+ * File storage under one root. Paths are relative and use {@code /}, and the empty path is the root. A file's content
+ * is durable after {@link Output#sync}. Its creation or renaming is durable after {@link #syncFolder} on its parent.
  */
 public interface Store {
-    /** A file being written from its end on. Owned by one thread. */
+    /** A file open for appending. Not thread-safe. */
     interface Output extends Closeable {
         /** Writes everything between position and limit, advancing the position. */
         void write(ByteBuffer bytes) throws IOException;
@@ -31,32 +31,34 @@ public interface Store {
         void read(long position, ByteBuffer out) throws IOException;
     }
 
-    /** Starts a new file in place of any of that name; whoever has the old one open keeps writing to the old one. */
+    /** Creates a file, replacing any of that name. Open writers keep writing to the replaced file. */
     Output create(String path) throws IOException;
 
-    /** Opens a file to add to it, after cutting it to {@code size} bytes; creates it where missing and size is 0. */
+    /**
+     * Truncates a file to {@code size} bytes and opens it for appending. Creates a missing file if {@code size} is 0.
+     */
     Output append(String path, long size) throws IOException;
 
     Input open(String path) throws IOException;
 
-    /** Whether a file or folder of that name is there. */
+    /** Returns whether a file or folder exists. */
     boolean exists(String path) throws IOException;
 
-    /** Names in a folder, sorted; empty where the folder is missing. */
+    /** Returns the sorted names in a folder, or an empty list if the folder is missing. */
     List<String> list(String folder) throws IOException;
 
-    /** Creates a folder and those above it; one that is there already is fine. */
+    /** Creates a folder and its parents, unless they exist. */
     void makeFolder(String folder) throws IOException;
 
-    /** Renames in one step. A file replaces a file of the new name; a folder's new name must be free. */
+    /** Renames atomically. A file replaces an existing file, but a folder's new name must not exist. */
     void rename(String from, String to) throws IOException;
 
-    /** Deletes a file, or a folder with everything in it; nothing to delete is fine. */
+    /** Deletes a file or folder recursively, if it exists. */
     void delete(String path) throws IOException;
 
-    /** Forces the names in a folder to the disk. */
+    /** Fsyncs a folder's directory entries. */
     void syncFolder(String folder) throws IOException;
 
-    /** What users call a path: for messages. */
+    /** Formats a path for user-facing messages. */
     String describe(String path);
 }

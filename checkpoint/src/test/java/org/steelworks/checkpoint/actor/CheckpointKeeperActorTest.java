@@ -23,7 +23,7 @@ import org.steelworks.core.testkit.Faults;
 class CheckpointKeeperActorTest {
     private static final List<String> MEMBERS = List.of("a/w0", "b/w0");
 
-    /** A gate that the test opens; requests queue up in order. */
+    /** A durability request that the test completes by hand. */
     private record Request(long step, CompletableFuture<Long> answer) {}
 
     private final LinkedBlockingQueue<Request> gate = new LinkedBlockingQueue<>();

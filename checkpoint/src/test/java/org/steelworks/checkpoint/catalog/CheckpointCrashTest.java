@@ -18,7 +18,7 @@ import org.steelworks.checkpoint.testkit.PowerCut;
 import org.steelworks.checkpoint.testkit.SampleState;
 import org.steelworks.core.testkit.Faults;
 
-/** The power goes at every single operation of a save; what is left must be the old checkpoint or the new one. */
+/** Simulates a power cut at every operation of a save. Either the old or the new checkpoint must survive. */
 class CheckpointCrashTest {
     private static final List<String> MEMBERS = List.of("a/w0", "b/w0");
     private static final RecoveryRule.Wanted WANTED =

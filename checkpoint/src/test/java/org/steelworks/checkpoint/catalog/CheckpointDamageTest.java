@@ -18,7 +18,7 @@ import org.steelworks.checkpoint.testkit.SampleState;
 import org.steelworks.core.testkit.Faults;
 import org.steelworks.core.testkit.SeedExtension;
 
-/** Whatever happens to one file of the newest checkpoint, it is named and the older one is taken. */
+/** Damages one file of the newest checkpoint. Recovery must report that file and fall back to the older checkpoint. */
 @ExtendWith(SeedExtension.class)
 @Faults({50, 51})
 class CheckpointDamageTest {
@@ -68,7 +68,7 @@ class CheckpointDamageTest {
         assertThat(recovery.reason().english()).as(damage).contains("skipped step 20: ", file.toString());
     }
 
-    /** Damages a file and says how. */
+    /** Damages a file and returns a description of the damage. */
     private static String damage(Path file, byte[] good, Random random) throws IOException {
         int kind = random.nextInt(20);
         if (kind == 0) {
@@ -81,7 +81,7 @@ class CheckpointDamageTest {
             return file + " cut to " + length + " bytes";
         }
         byte[] bad = good.clone();
-        // flips can undo one another, and what a lost sector held can have been zeros
+        // Repeat until the content changes: flips can cancel out, and a zeroed sector may already have been zero.
         while (Arrays.equals(bad, good)) {
             if (kind == 5) {
                 int start = random.nextInt(good.length);

@@ -128,7 +128,7 @@ class ManifestTextTest {
                 .hasMessageContaining("canonical");
     }
 
-    /** The text with a checksum that fits, as someone would write it who changes a manifest on purpose. */
+    /** Recomputes the checksum of an edited manifest. */
     private static byte[] resealed(String text) {
         String open = text.substring(0, text.lastIndexOf(",\n\"checksum\""));
         String checksum = Digest128.of(ByteBuffer.wrap(open.getBytes(StandardCharsets.UTF_8)))

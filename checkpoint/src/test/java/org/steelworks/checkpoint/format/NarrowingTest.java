@@ -11,8 +11,8 @@ class NarrowingTest {
     @ParameterizedTest
     @CsvSource({
         "3f800000, 3f80", // 1
-        "3f808000, 3f80", // half-way above an even one: down
-        "3f818000, 3f82", // half-way above an odd one: up
+        "3f808000, 3f80", // a tie above an even value rounds down
+        "3f818000, 3f82", // a tie above an odd value rounds up
         "3f808001, 3f81",
         "3f807fff, 3f80",
         "bf818000, bf82",

@@ -96,7 +96,7 @@ class SafetensorsHeaderTest {
 
     @Test
     void shouldSortNamesByCodePointNotByUtf16() {
-        // U+FFFD sorts before U+1F600 as a code point, behind it as UTF-16 units
+        // U+FFFD sorts before U+1F600 by code point, but after it by UTF-16 unit.
         assertThat(SafetensorsHeader.byCodePoint("\ufffd", "\ud83d\ude00")).isNegative();
         assertThat("\ufffd".compareTo("\ud83d\ude00")).isPositive();
     }

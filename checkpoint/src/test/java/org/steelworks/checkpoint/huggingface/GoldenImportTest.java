@@ -19,7 +19,7 @@ import org.steelworks.core.model.Parameter;
 import org.steelworks.core.spec.FeedForwardKind;
 import org.steelworks.core.tensor.DType;
 
-/** Models in the published layout: {@code model_type qwen2} with {@code auto_map}. */
+/** Imports models in Steel-LLM's published layout: {@code model_type qwen2} with {@code auto_map}. */
 @Tag("goldens")
 class GoldenImportTest {
     @TempDir

@@ -60,7 +60,7 @@ class ModelExportTest {
         return tokenizer;
     }
 
-    /** bfloat16 as PyTorch rounds it: the resource was written by transformers. */
+    /** The expected bfloat16 model was written by transformers. */
     @Test
     void shouldRoundToBfloat16AsPyTorchDoes() throws IOException {
         try (ModelImport source = ModelImport.open(TinyModels.folder("f32"));
@@ -224,7 +224,7 @@ class ModelExportTest {
         }
     }
 
-    /** A source that changes between writing and reading back, as a disk that lies would make it look. */
+    /** Simulates a faulty disk with a source that changes between writing and reading back. */
     @Test
     void shouldNotPublishWhatReadsBackOtherwise() throws IOException {
         try (ModelImport source = ModelImport.open(TinyModels.folder("f32"))) {

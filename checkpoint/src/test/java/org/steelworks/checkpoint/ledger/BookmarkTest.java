@@ -57,7 +57,7 @@ class BookmarkTest {
         }
     }
 
-    /** Whoever reads the first line fails. */
+    /** Corrupts the first line, so that any full scan fails. */
     private static void damageStart(Path lines) throws IOException {
         Files.writeString(lines, "?", StandardOpenOption.WRITE);
     }

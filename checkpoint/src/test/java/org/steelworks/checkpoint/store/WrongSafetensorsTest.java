@@ -17,7 +17,7 @@ import org.steelworks.core.testkit.Fuzzed;
 import org.steelworks.core.testkit.SeedExtension;
 import org.steelworks.core.testkit.WrongInputs;
 
-/** A safetensors file whose header is wrong is refused; of one that is taken every tensor can be read. */
+/** Fuzzes the safetensors reader. Each file must either be rejected or have only readable tensors. */
 @ExtendWith(SeedExtension.class)
 class WrongSafetensorsTest implements Fuzzed {
     private static final long MOST_MEMORY = 16L << 20;

@@ -15,10 +15,10 @@ import java.util.TreeMap;
 import org.steelworks.checkpoint.store.Store;
 
 /**
- * A store in memory that forgets what was not forced. {@link #cutPowerAt} makes it fail at the k-th changing operation
- * (a write may be half done); {@link #reopen} is the disk after the machine came back: of a file's unforced bytes any
- * prefix survives, the rest may read as zeros; of a folder's unforced changes any prefix of them. Also runs out of space
- * and flips bits. Every call holds the store's lock.
+ * An in-memory store that loses unsynced data in a simulated power cut. {@link #cutPowerAt} fails the k-th mutating
+ * operation, possibly in the middle of a write. {@link #reopen} returns the disk after a reboot. A random prefix of
+ * each file's unsynced bytes survives, possibly as zeros, and so does a random prefix of each folder's unsynced
+ * changes. Also simulates a full disk and bit flips. Operations hold the store's lock.
  */
 public final class CrashingStore implements Store {
     private sealed interface Node {}
@@ -51,17 +51,17 @@ public final class CrashingStore implements Store {
         this.random = new Random(seed);
     }
 
-    /** Fails at the k-th changing operation from now on, counted from 1. */
+    /** Cuts the power at the k-th mutating operation from now, counting from 1. */
     public synchronized void cutPowerAt(long k) {
         cutAt = operations + k;
     }
 
-    /** From now on forcing a file or folder succeeds and does nothing, as with a volatile write cache. */
+    /** Makes later syncs succeed without effect, as with a volatile write cache. */
     public synchronized void lieAboutSync() {
         lies = true;
     }
 
-    /** Changing operations so far. */
+    /** Returns the number of mutating operations so far. */
     public synchronized long operations() {
         return operations;
     }
@@ -71,7 +71,7 @@ public final class CrashingStore implements Store {
         return dead;
     }
 
-    /** All files together may hold so many bytes. */
+    /** Limits the total size of all files. */
     public synchronized void limitBytes(long bytes) {
         limitBytes = bytes;
     }
@@ -81,7 +81,7 @@ public final class CrashingStore implements Store {
         return used(root);
     }
 
-    /** Flips one bit of a file, on the disk too. */
+    /** Flips one bit of a file, including its durable copy. */
     public synchronized void flipBit(String path, long bit) throws IOException {
         FileNode file = file(path);
         file.content = file.content.clone();
@@ -89,7 +89,7 @@ public final class CrashingStore implements Store {
         file.durable = file.content;
     }
 
-    /** Cuts a file short, on the disk too. */
+    /** Truncates a file, including its durable copy. */
     public synchronized void truncate(String path, int bytes) throws IOException {
         FileNode file = file(path);
         file.content = Arrays.copyOf(file.content, bytes);
@@ -141,7 +141,7 @@ public final class CrashingStore implements Store {
         return survivor;
     }
 
-    /** Counts a changing operation; true where the power goes in the middle of it. */
+    /** Counts a mutating operation and returns whether the power fails during it. */
     private boolean cutNow() throws IOException {
         if (dead) {
             throw new PowerCut(cutAt);

@@ -22,7 +22,10 @@ import org.steelworks.core.spec.MlpKind;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.RopeSpec;
 
-/** Training states whose every number is known: small whole numbers times a quarter, by vector, element, part and step. */
+/**
+ * Deterministic training states for tests. Each value is a multiple of 0.25 computed from its vector, element, part and
+ * step.
+ */
 public final class SampleState {
     /** A model of 488 parameters in 5 buckets. */
     public static final ModelSpec TINY = spec(10, 8);
@@ -53,7 +56,7 @@ public final class SampleState {
                 RECIPE, FINGERPRINT, step, step - step / 10, "{\"segments\":[\"中\"]}", step * 8, spec, null);
     }
 
-    /** The number at a place. */
+    /** Returns the expected value of one element. */
     public static float value(long step, int vector, long element, StatePart part) {
         return ((element * 7 + vector * 13L + part.ordinal() * 29L + step * 3) % 4093) * 0.25f;
     }
@@ -74,7 +77,7 @@ public final class SampleState {
         return bytes.flip();
     }
 
-    /** Writes all buckets of a step, dealt out over the members in turn. */
+    /** Writes all buckets of a step, assigned to the members round-robin. */
     public static List<BucketGroup> write(Store store, long step, ModelSpec spec, List<String> members)
             throws IOException {
         List<BucketGroup> groups = new ArrayList<>();

@@ -6,31 +6,31 @@ import java.util.Locale;
 import org.agrona.concurrent.IdleStrategy;
 
 /**
- * {@code steel.aeron} of the configuration; reference.conf says what each key means.
+ * The {@code steel.aeron} configuration. Each key is documented in reference.conf.
  *
- * @param folder where driver folders are made
- * @param threading threads of the driver
- * @param idleParkNs longest sleep of an idle thread
- * @param ipcTermBytes a third of an IPC log
- * @param udpTermBytes a third of a UDP log
- * @param ipcMtuBytes longest IPC frame
- * @param udpMtuBytes longest UDP frame
- * @param socketBufferBytes send and receive buffer asked of the kernel
- * @param receiverWindowBytes bytes in flight per UDP stream
- * @param lingerNs how long sent bytes outlive their sender
- * @param clientTimeoutNs silence after which the driver drops a client
- * @param driverTimeoutMs silence after which a client gives the driver up
- * @param reopenFirstNs first wait before a publication is opened again
- * @param reopenLastNs longest such wait
- * @param queuedItems items waiting per peer
- * @param partialItems items partly received
- * @param streamSessions senders that one UDP inbox accepts at once
- * @param forceUdp no shared memory between processes of one machine
- * @param keyFile with the secret of what goes between machines, or null
- * @param shareMemory processes of one machine may read one another's gradients in shared memory
- * @param tcp workers of different machines send bulk items over TCP
- * @param tcpThreads of a worker that copy and encrypt for TCP; 0 derives them from the number of CPUs
- * @param bind {@code steel.node.bind}: where UDP inboxes listen; empty for the address that they advertise
+ * @param folder the parent of the driver folders
+ * @param threading the media driver's threading mode
+ * @param idleParkNs the maximum sleep of an idle thread
+ * @param ipcTermBytes the IPC term length; a log has three terms
+ * @param udpTermBytes the UDP term length
+ * @param ipcMtuBytes the maximum IPC frame size
+ * @param udpMtuBytes the maximum UDP frame size
+ * @param socketBufferBytes the requested size of the socket send and receive buffers
+ * @param receiverWindowBytes the maximum bytes in flight per UDP stream
+ * @param lingerNs how long sent bytes stay readable after the sender closes
+ * @param clientTimeoutNs the time after which the driver drops an unresponsive client
+ * @param driverTimeoutMs the time after which a client considers an unresponsive driver dead
+ * @param reopenFirstNs the initial backoff before a publication is reopened
+ * @param reopenLastNs the maximum backoff
+ * @param queuedItems the maximum number of queued items per peer
+ * @param partialItems the maximum number of partly received items
+ * @param streamSessions the maximum number of concurrent senders to one UDP inbox
+ * @param forceUdp whether to use UDP even within a machine
+ * @param keyFile the file with the secret that encrypts traffic between machines, or null
+ * @param shareMemory whether local processes may read each other's gradients from shared memory
+ * @param tcp whether workers on different machines send bulk items over TCP
+ * @param tcpThreads the threads per worker that copy and encrypt for TCP; 0 derives the count from the number of CPUs
+ * @param bind the listen address of UDP inboxes ({@code steel.node.bind}); empty for the advertised address
  */
 public record AeronSettings(
         Path folder,
@@ -92,11 +92,11 @@ public record AeronSettings(
         }
     }
 
-    /** Threads of the media driver. */
+    /** The media driver's threading mode. */
     public enum Threading {
-        /** One for everything. */
+        /** A single thread. */
         SHARED,
-        /** One each for control, sending and receiving. */
+        /** One thread each for control, sending and receiving. */
         DEDICATED
     }
 
@@ -129,7 +129,7 @@ public record AeronSettings(
                 root.getString("steel.node.bind"));
     }
 
-    /** A new strategy that sleeps the longer the longer it has been idle, and at most {@link #idleParkNs}. */
+    /** Creates an idle strategy whose sleeps grow with the idle time, up to {@link #idleParkNs}. */
     public IdleStrategy idleStrategy() {
         return new PatientIdle(idleParkNs);
     }

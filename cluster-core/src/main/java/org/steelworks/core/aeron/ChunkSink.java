@@ -3,34 +3,34 @@ package org.steelworks.core.aeron;
 import java.nio.ByteBuffer;
 import org.steelworks.core.frame.FrameKey;
 
-/** Gives received items their memory. All calls come from the thread of the data plane. */
+/** Provides the buffers for incoming items. All methods are called on the data plane's thread. */
 public interface ChunkSink {
     /**
-     * Called at the first chunk of an item that is not partly received.
+     * Called for the first chunk of an item that is not already being assembled.
      *
-     * @param totalLength bytes of the item; whoever expects another length answers null
-     * @return where the item belongs, from the buffer's position on; null if it is not wanted. An item that is already
-     *     complete must be answered null: a late duplicate would overwrite what became of it
+     * @param totalLength the item's size in bytes; return null if the size is unexpected
+     * @return the buffer to fill from its position, or null to reject the item. A completed item must be rejected,
+     *     because a late duplicate would overwrite data that has since been processed
      */
     ByteBuffer destination(FrameKey key, int totalLength);
 
     /**
-     * An item can be copied from the memory of its sender.
+     * Offers an item that can be read directly from the sender's shared memory.
      *
-     * @return true if the sink takes it this way, and copies what it needs when it needs it; false if it is to arrive like
-     *     others: at {@link #destination}, at once
+     * @return true if the sink will read the item on demand, or false to have it copied to {@link #destination}
+     *     immediately
      */
     default boolean onRemote(FrameKey key, int totalLength, RemoteItem item) {
         return false;
     }
 
     /**
-     * Every byte of the item has arrived.
+     * Called when the whole item has arrived.
      *
-     * @param memory the buffer that {@link #destination} gave
+     * @param memory the buffer returned by {@link #destination}
      */
     void onComplete(FrameKey key, ByteBuffer memory);
 
-    /** A partly received item was given up; nothing will be written to {@code memory} any more. */
+    /** Called when a partly received item is abandoned. Nothing more will be written to {@code memory}. */
     default void onAbandoned(FrameKey key, ByteBuffer memory) {}
 }

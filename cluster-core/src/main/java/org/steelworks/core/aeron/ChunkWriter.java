@@ -10,20 +10,20 @@ import org.agrona.concurrent.UnsafeBuffer;
 import org.steelworks.core.aeron.DataPlaneCounters.Counter;
 import org.steelworks.core.frame.FrameEncoder;
 
-/** Puts the chunks of one peer's items into its log, or does to them what the link's faults say. */
+/** Writes items to one peer's Aeron log in chunks, and applies any injected {@link LinkFaults}. */
 final class ChunkWriter {
-    /** Chunks start at a cache line of the item, whatever the MTU is. */
+    /** Chunk offsets within an item are multiples of a cache line, regardless of the MTU. */
     private static final int CHUNK_MULTIPLE = 64;
 
-    /** A log that turns its term asks for one more try. */
+    /** Aeron requests a retry when the log rotates to its next term. */
     private static final int TRIES = 3;
 
     private static final int MAX_HELD = 1024;
 
-    /** The log has no room at the moment, or no reader. */
+    /** The log is temporarily full or has no subscriber. */
     static final int NO_ROOM = -1;
 
-    /** The log will never have room again: a stream ends after 2^31 terms. */
+    /** The log is permanently full: a stream ends after 2^31 terms. */
     static final int FULL = -2;
 
     private final PeerId peer;
@@ -35,7 +35,7 @@ final class ChunkWriter {
     private final BufferClaim claim = new BufferClaim();
     private final Deque<HeldFrame> held = new ArrayDeque<>();
 
-    /** @param seal of the frames, or null */
+    /** @param seal the frame cipher, or null for no encryption */
     ChunkWriter(PeerId peer, LinkFaults faults, DataPlaneCounters counters, FrameSeal seal) {
         this.peer = peer;
         this.faults = faults;
@@ -44,10 +44,14 @@ final class ChunkWriter {
         this.sealLength = seal == null ? 0 : FrameSeal.LENGTH;
     }
 
-    /** A frame that a faulty link holds back. */
+    /** A frame delayed by fault injection. */
     private record HeldFrame(UnsafeBuffer frame, long dueNs) {}
 
-    /** @return bytes of the item that left, or that the link ate; else {@link #NO_ROOM} or {@link #FULL} */
+    /**
+     * Writes the item's next chunk.
+     *
+     * @return the payload bytes written or consumed by an injected fault, or {@link #NO_ROOM} or {@link #FULL}
+     */
     int write(ExclusivePublication publication, PendingSend item, long nowNs) {
         int chunk = item.nextChunk(largestChunk(publication));
         if (faults == LinkFaults.NONE) {
@@ -71,7 +75,7 @@ final class ChunkWriter {
         };
     }
 
-    /** Lets held frames go that are due. @return how many left */
+    /** Sends the delayed frames that are due, and returns their count. */
     int release(ExclusivePublication publication, long nowNs) {
         int left = 0;
         while (!held.isEmpty() && held.peekFirst().dueNs() - nowNs <= 0) {
@@ -86,7 +90,7 @@ final class ChunkWriter {
         return left;
     }
 
-    /** Forgets what is held. */
+    /** Discards all delayed frames. */
     void clear() {
         held.clear();
     }

@@ -28,7 +28,7 @@ final class CommonFiles {
     private static final Logger LOG = LoggerFactory.getLogger(CommonFiles.class);
     private static final String PREFIX = "common-";
     private static final byte READY = 1;
-    /** The file has no name any more. A process that opened it earlier must open the name again. */
+    /** The file has been unlinked. A process that opened it earlier must reopen the path. */
     private static final byte REMOVED = 3;
     /** Position of the lock that all users share. Removal takes it exclusively, without waiting. */
     private static final long USE_LOCK = 0;
@@ -55,13 +55,13 @@ final class CommonFiles {
 
     private static void removeUnused(Path file, FileChannel channel) throws IOException {
         if (channel.tryLock(USE_LOCK, 1, false) != null && state(channel) != REMOVED) {
-            // in this order, a kill between the two cannot leave a marked file under the name
+            // Unlink first, so that a kill between these calls cannot leave a REMOVED file at the path.
             Files.deleteIfExists(file);
             mark(channel, REMOVED);
         }
     }
 
-    /** Removes what only processes used that were killed. */
+    /** Removes the files whose users have all been killed. */
     void removeUnused() throws IOException {
         try (DirectoryStream<Path> files = Files.newDirectoryStream(folder, PREFIX + "*")) {
             for (Path file : files) {
@@ -75,9 +75,9 @@ final class CommonFiles {
     }
 
     /**
-     * Maps the buffer of that name, and fills it where nobody has.
+     * Maps the named buffer, and fills it if no process has done so yet.
      *
-     * @throws OverlappingFileLockException where this process has it already
+     * @throws OverlappingFileLockException if this process has already mapped it
      */
     CommonBuffer map(String name, long bytes, CommonBuffer.Filler filler) throws IOException {
         Path file = folder.resolve(PREFIX + name);

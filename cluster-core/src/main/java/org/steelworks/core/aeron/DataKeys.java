@@ -43,7 +43,7 @@ final class DataKeys {
         return keys;
     }
 
-    /** The same list until the secrets change. */
+    /** Returns the same list instance until the secrets change. */
     List<SecretKeySpec> current() {
         return secrets;
     }
@@ -79,7 +79,7 @@ final class DataKeys {
         } catch (IOException e) {
             throw new UncheckedIOException("steel.aeron.key-file " + file + " cannot be read", e);
         }
-        // Any other file is one secret, also if it has several lines, as the output of base64 does.
+        // A file in any other format is a single secret, even if it has several lines, like base64 output.
         List<String> lines =
                 text.matches("[\\w-]{32}(\n[\\w-]{32})+") ? text.lines().toList() : List.of(text);
         if (text.length() < SHORTEST_SECRET) {

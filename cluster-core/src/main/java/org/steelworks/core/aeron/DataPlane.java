@@ -11,13 +11,19 @@ import org.steelworks.core.tcp.TcpTransport;
 import org.steelworks.core.tensor.BufferSource;
 
 /**
- * Items to and from other processes. Delivery contract: an item arrives whole and unchanged, or not at all; it may
- * arrive again after it was complete (the sink then refuses it); items of one sender arrive in no promised order, small
- * urgent kinds first; nothing is repeated by itself, whoever misses an item asks for it with a
- * {@link org.steelworks.core.frame.FrameKind#MISSING} frame; nothing survives the end of either process.
+ * Transfers items (keyed byte buffers) between processes. The delivery contract:
  *
- * <p>All methods but {@link #counters()} are for one thread, which calls {@link #doWork()} at least once a second and
- * idles when that returns 0. Every method may throw {@link DataPlaneLost}.
+ * <ul>
+ *   <li>An item arrives whole and unchanged, or not at all.
+ *   <li>A completed item may arrive again. The sink must then reject it.
+ *   <li>Order is not guaranteed, even for one sender. Small urgent items are sent first.
+ *   <li>Items are not resent automatically. A receiver requests a lost item with a
+ *       {@link org.steelworks.core.frame.FrameKind#MISSING} frame.
+ *   <li>No transfer survives the exit of either process.
+ * </ul>
+ *
+ * <p>Unless marked thread-safe, methods must be called from one thread. That thread calls {@link #doWork()} at least
+ * once a second, and idles when it returns 0. Every method may throw {@link DataPlaneLost}.
  */
 public final class DataPlane implements Agent, AutoCloseable {
     private final DriverClient client;
@@ -64,13 +70,16 @@ public final class DataPlane implements Agent, AutoCloseable {
         return open(context, false);
     }
 
-    /** The same for a worker, which exchanges bulk items with other machines over TCP, on the port number of its inbox. */
+    /**
+     * Opens a worker's data plane, which also exchanges bulk items with other machines over TCP, on the inbox's port
+     * number.
+     */
     public static DataPlane openForWorker(DataPlaneContext context) {
         return open(context.at(DataPort.forBothProtocols(context.inbox(), context.settings())), true);
     }
 
     private static DataPlane open(DataPlaneContext context, boolean worker) {
-        // takes its time, in which the driver would give a client up
+        // Create the cipher first: its warm-up is slow enough for a connected client to time out.
         FrameSeal seal = FrameSeal.of(context.settings().keyFile());
         DriverClient client = new DriverClient(context);
         try {
@@ -81,26 +90,26 @@ public final class DataPlane implements Agent, AutoCloseable {
         }
     }
 
-    /** Where others reach this process. */
+    /** Returns the address at which peers reach this process. */
     public Endpoint endpoint() {
         return endpoint;
     }
 
     /**
-     * Buffers that need not be copied into a log: a peer of this machine is sent the place of an item that lies in one, and
-     * reads it there. Until its owner calls {@link BufferSource#renew} such an item must not change; peers that have not
-     * read it by then miss it. Any thread.
+     * Returns the allocator for zero-copy buffers. For an item in such a buffer, a local peer receives only the
+     * location and reads the item from shared memory. The item must not change until its owner calls
+     * {@link BufferSource#renew}. Peers that have not read it by then lose it. Thread-safe.
      */
     public BufferSource memory() {
         return memory;
     }
 
-    /** Gives the memory of buffers back that nobody refers to any more. Any thread. */
+    /** Frees shared buffers that are no longer referenced. Thread-safe. */
     public void reclaimMemory() {
         memory.reclaim();
     }
 
-    /** Begins to open the stream to a peer; do it for all peers before training, opening a log takes a while. */
+    /** Starts opening the stream to a peer. Opening a log is slow, so connect all peers before training. */
     public void connect(PeerId peer, Endpoint at) {
         client.requireOpen();
         sender.connect(peer, at);
@@ -132,22 +141,25 @@ public final class DataPlane implements Agent, AutoCloseable {
         return route != null && route.has(key);
     }
 
-    /** Ends the stream to a peer; waiting items are dropped, what is in the log lingers until the peer has read it. */
+    /**
+     * Closes the stream to a peer. Queued items are dropped. Data already in the log lingers until the peer has read
+     * it.
+     */
     public void disconnect(PeerId peer) {
         sender.disconnect(peer, false);
     }
 
-    /** Ends the stream to a peer at once: it loses what it has not read. For a generation that is over. */
+    /** Closes the stream to a peer immediately and discards unread data. Used when a generation ends. */
     public void revoke(PeerId peer) {
         sender.disconnect(peer, true);
     }
 
-    /** Whether the peer reads its stream at the moment. */
+    /** Whether the peer is currently subscribed to its stream. */
     public boolean connected(PeerId peer) {
         return sender.connected(peer);
     }
 
-    /** Whether the stream of another machine is open to here at the moment. */
+    /** Whether any stream from another machine is currently connected to this inbox. */
     public boolean isReached() {
         return receiver.isReached();
     }
@@ -160,18 +172,18 @@ public final class DataPlane implements Agent, AutoCloseable {
         return missing ? shortage : "";
     }
 
-    /** Items that wait for room in the peer's log. */
+    /** Returns the number of items queued for the peer. */
     public int queued(PeerId peer) {
         return sender.queued(peer);
     }
 
     /**
-     * Sends an item. Its memory must not change until the listener was told; for memory of {@link #memory()} that is not
-     * enough, see there.
+     * Sends an item. The payload must not change until the listener is called. Buffers from {@link #memory()} must stay
+     * unchanged for longer, as described there.
      *
-     * @param payload direct or on the heap; its position and limit play no part
-     * @param offset first byte
-     * @param length bytes, may be 0
+     * @param payload a direct or heap buffer; its position and limit are ignored
+     * @param offset the index of the first byte
+     * @param length the size in bytes, which may be 0
      */
     public SendResult send(
             PeerId peer, FrameKey key, ByteBuffer payload, int offset, int length, SendListener listener) {
@@ -179,35 +191,35 @@ public final class DataPlane implements Agent, AutoCloseable {
         return sender.send(peer, key, payload, offset, length, listener);
     }
 
-    /** Drops waiting items of this run whose generation is older; their listeners are told. */
+    /** Drops this run's queued items from older generations, and notifies their listeners. */
     public void cancelOlder(long runTag, long generation) {
         sender.cancel(key -> key.runTag() == runTag && key.generation() < generation);
     }
 
-    /** From now on takes frames of this run from {@code generation} on; older ones are refused and counted. */
+    /** Starts accepting this run's frames of {@code generation} or later. Older frames are rejected and counted. */
     public void accept(long runTag, long generation) {
         receiver.accept(runTag, generation);
     }
 
-    /** From now on refuses frames of this run. */
+    /** Stops accepting this run's frames, and drops its queued items. */
     public void leave(long runTag) {
         receiver.leave(runTag);
         sender.cancel(key -> key.runTag() == runTag);
     }
 
-    /** Gives up a partly received item, so that its memory can be used for something else. */
+    /** Abandons a partly received item, so that its buffer can be reused. */
     public void abandon(FrameKey key) {
         receiver.abandon(key);
     }
 
-    /** Any thread. */
+    /** Thread-safe. */
     public DataPlaneCounters counters() {
         return counters;
     }
 
     @Override
     public int doWork() {
-        // the client's own house-keeping is no reason to stay awake
+        // The client's housekeeping does not count as work, so it does not prevent idling.
         client.doWork();
         try {
             return receiver.doWork() + sender.doWork();
@@ -227,7 +239,7 @@ public final class DataPlane implements Agent, AutoCloseable {
         close();
     }
 
-    /** Drops waiting items and ends all streams; what is in the logs lingers. */
+    /** Drops queued items and closes all streams. Data already in the logs lingers. */
     @Override
     public void close() {
         if (!closed) {

@@ -5,15 +5,15 @@ import org.agrona.concurrent.IdleStrategy;
 import org.agrona.concurrent.NanoClock;
 
 /**
- * What a data plane is made of.
+ * The settings and dependencies of a data plane.
  *
- * @param settings of the process
- * @param driverFolder {@link MediaDriverOwner#driverFolder()} of the machine's node
- * @param inbox where this process receives; udp port 0 lets the kernel choose
- * @param sink takes what arrives
+ * @param settings this process's Aeron settings
+ * @param driverFolder the local node's {@link MediaDriverOwner#driverFolder()}
+ * @param inbox this process's receive address; UDP port 0 lets the kernel choose
+ * @param sink receives incoming items
  * @param faults {@link LinkFaults#NONE} in production
- * @param nanoClock for waits and back-off
- * @param idle of the thread that opens the data plane, while it waits for the driver
+ * @param nanoClock the clock for timeouts and backoff
+ * @param idle the idle strategy of the opening thread while it waits for the driver
  */
 public record DataPlaneContext(
         AeronSettings settings,

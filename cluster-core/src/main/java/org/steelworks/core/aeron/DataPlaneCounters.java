@@ -5,9 +5,8 @@ import java.util.Map;
 import java.util.concurrent.atomic.AtomicLongArray;
 import org.steelworks.core.frame.FrameRefusal;
 
-/** What a data plane has done since it was opened. Written by its thread, read by any. */
+/** Cumulative counters of a data plane. Only its thread writes them, and any thread may read them. */
 public final class DataPlaneCounters {
-    /** What is counted. */
     public enum Counter {
         FRAMES_OUT,
         BYTES_OUT,
@@ -16,9 +15,9 @@ public final class DataPlaneCounters {
         TCP_BYTES_OUT,
         /** TCP connections that ended without having authenticated. */
         REFUSED_CONNECTIONS,
-        /** Items given up before all their bytes were in the log. */
+        /** Items dropped before all their bytes were in the log. */
         DROPPED_ITEMS,
-        /** Items not taken because a peer's queue was full. */
+        /** Items rejected because a peer's queue was full. */
         BACK_PRESSURED,
         /** Publications opened again. */
         REOPENED,
@@ -27,9 +26,9 @@ public final class DataPlaneCounters {
         ITEMS_IN,
         /** New parts of large items that are not complete yet. */
         PARTS_IN,
-        /** Sound frames whose bytes were all there. */
+        /** Valid frames whose bytes had all been received before. */
         DUPLICATE_FRAMES,
-        /** Partly received items given up: too many at once, or their generation ended. */
+        /** Partly received items that were evicted, or whose generation ended. */
         ABANDONED_ITEMS
     }
 
@@ -56,7 +55,6 @@ public final class DataPlaneCounters {
         return sum;
     }
 
-    /** All counters now. */
     public Map<Counter, Long> snapshot() {
         Map<Counter, Long> snapshot = new EnumMap<>(Counter.class);
         for (Counter counter : COUNTERS) {

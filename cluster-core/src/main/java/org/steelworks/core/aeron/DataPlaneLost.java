@@ -1,8 +1,8 @@
 package org.steelworks.core.aeron;
 
 /**
- * The media driver does not answer, or closed this client. Nothing of the data plane works any more: the process ends
- * and is started again by its node, or opens a new data plane.
+ * Thrown when the media driver is unresponsive or has closed this client. The data plane is then unusable. The process
+ * must open a new one, or exit and be restarted by its node.
  */
 public final class DataPlaneLost extends RuntimeException {
     private static final long serialVersionUID = 1L;

@@ -15,7 +15,7 @@ final class DataPort {
 
     private DataPort() {}
 
-    /** Where to listen for what is sent to an advertised {@code host:port}. */
+    /** Returns the listen address for an advertised {@code host:port}. */
     static String local(String advertised, AeronSettings settings) {
         return settings.bind().isEmpty() ? advertised : settings.bind() + portOf(advertised);
     }

@@ -11,7 +11,7 @@ import org.agrona.concurrent.AgentTerminationException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The connection to the machine's media driver, driven by its owner's thread; it knows when the driver is lost. */
+/** The connection to the local media driver. It runs on its owner's thread and detects the loss of the driver. */
 final class DriverClient {
     private static final Logger LOG = LoggerFactory.getLogger(DriverClient.class);
 
@@ -43,7 +43,11 @@ final class DriverClient {
         return aeron;
     }
 
-    /** Does the client's own work. @throws DataPlaneLost if the driver is gone or dropped this client */
+    /**
+     * Runs one duty cycle of the Aeron client.
+     *
+     * @throws DataPlaneLost if the driver is gone or has dropped this client
+     */
     int doWork() {
         int done = aeron.conductorAgentInvoker().invoke();
         requireOpen();
@@ -60,7 +64,7 @@ final class DriverClient {
         }
     }
 
-    /** Subscriptions of the inbox: shared memory always, UDP if there is an address. Waits for the driver. */
+    /** Subscribes to IPC, and to UDP if the inbox has a network address. Blocks until the driver responds. */
     List<Subscription> openInbox() {
         List<Subscription> inbox = new ArrayList<>();
         inbox.add(subscribe("aeron:ipc"));
@@ -70,7 +74,7 @@ final class DriverClient {
         return inbox;
     }
 
-    /** The address that the kernel chose for port 0, or the one that was asked for. */
+    /** Returns the endpoint to advertise, with port 0 replaced by the port that the kernel chose. */
     Endpoint resolve(List<Subscription> inbox) {
         Endpoint asked = context.inbox();
         if (asked.udp().isEmpty()) {
@@ -123,7 +127,7 @@ final class DriverClient {
     }
 
     private void onError(Throwable error) {
-        // The end of the client's agent follows from what ended it.
+        // Agent termination is only a consequence, so keep the error that caused it.
         if (!(error instanceof AgentTerminationException)) {
             lastError = error;
         }

@@ -11,9 +11,9 @@ import org.agrona.concurrent.SystemEpochClock;
 import org.agrona.concurrent.SystemNanoClock;
 
 /**
- * The time by which a media driver and its clients take each other for dead: wall-clock time when the driver started, and the
- * machine's monotonic clock since. With wall-clock time, a clock that is put forward by more than the timeout makes all of
- * them end at once. The driver's process leaves the difference in its folder, where clients find it.
+ * The clock for liveness timeouts between a media driver and its clients: the wall-clock time at driver start plus the
+ * monotonic time since. With the plain wall clock, a forward jump beyond the timeout would terminate them all. The
+ * driver writes the offset between the two clocks to its folder, where clients read it.
  */
 final class DriverClock implements EpochClock {
     private static final String FILE = "clock";
@@ -26,7 +26,7 @@ final class DriverClock implements EpochClock {
         this.aheadMs = aheadMs;
     }
 
-    /** For the driver that starts now below {@code folder}. */
+    /** Creates the clock for a new driver, and writes its offset to {@code folder}. */
     static DriverClock start(Path folder, EpochClock wall, NanoClock nanoClock) throws IOException {
         DriverClock clock =
                 new DriverClock(nanoClock, wall.time() - TimeUnit.NANOSECONDS.toMillis(nanoClock.nanoTime()));
@@ -34,7 +34,10 @@ final class DriverClock implements EpochClock {
         return clock;
     }
 
-    /** For clients of the driver in {@code driverFolder}. A driver without the file goes by wall-clock time. */
+    /**
+     * Returns the clock for clients of the driver in {@code driverFolder}, or the wall clock if there is no offset
+     * file.
+     */
     static EpochClock of(Path driverFolder) {
         return of(driverFolder, SystemNanoClock.INSTANCE);
     }

@@ -4,7 +4,7 @@ import java.util.OptionalLong;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Decides whether a driver folder that lies around may be removed. */
+/** Decides whether an existing driver folder is stale and may be removed. */
 final class DriverFolderRule {
     /** A driver writes its heartbeat every second. */
     static final long FRESH_HEARTBEAT_MS = 3_000;
@@ -20,7 +20,7 @@ final class DriverFolderRule {
             return "steel-" + uid + "-" + node + "-" + pid + "-" + start;
         }
 
-        /** Null if the name is not one of ours. */
+        /** Returns null if this is not the name of a Steelworks driver folder. */
         static Name parse(String folder) {
             Matcher matcher = NAME.matcher(folder);
             if (!matcher.matches()) {
@@ -34,19 +34,19 @@ final class DriverFolderRule {
         }
     }
 
-    /** @param reason a sentence why */
+    /** @param reason the explanation for the log */
     record Decision(boolean remove, String reason) {}
 
     /**
-     * What the machine says about a folder.
+     * Evidence of whether a folder is in use.
      *
-     * @param start when the process of the folder's pid started, empty if there is none
-     * @param visible whether the folder's process, if alive, is one that we see: it shares our pid namespace
-     * @param freshHeartbeat whether a driver in the folder was alive within {@link #FRESH_HEARTBEAT_MS}
+     * @param start the start time of the process with the folder's pid, or empty if there is none
+     * @param visible whether the folder was created in this process's pid namespace
+     * @param freshHeartbeat whether the folder's driver was alive within {@link #FRESH_HEARTBEAT_MS}
      */
     record Evidence(OptionalLong start, boolean visible, boolean freshHeartbeat) {}
 
-    /** @param ownUid user of this process */
+    /** @param ownUid this process's user ID */
     static Decision decide(Name name, long ownUid, Evidence evidence) {
         if (name.uid() != ownUid) {
             return new Decision(false, "it belongs to user " + name.uid() + ", this process to " + ownUid);

@@ -15,7 +15,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The driver folders of one machine: makes ours, removes those whose process is gone. */
+/** Creates this process's driver folder, and removes the folders of dead processes. */
 final class DriverFolders {
     private static final Logger LOG = LoggerFactory.getLogger(DriverFolders.class);
     private static final String DRIVER = "aeron";
@@ -38,12 +38,14 @@ final class DriverFolders {
         return folder;
     }
 
-    /** Where the driver lives inside our folder: Aeron makes that one anew, with permissions of its own. */
+    /**
+     * Returns the driver's subfolder. It is separate because Aeron recreates its directory with its own permissions.
+     */
     static Path driver(Path folder) {
         return folder.resolve(DRIVER);
     }
 
-    /** Removes what {@link DriverFolderRule} allows. */
+    /** Removes the folders that {@link DriverFolderRule} finds stale. */
     void removeStale() throws IOException {
         try (DirectoryStream<Path> folders = Files.newDirectoryStream(root, "steel-*")) {
             for (Path folder : folders) {
@@ -71,7 +73,10 @@ final class DriverFolders {
                 ProcessStart.of(name.pid()), isOfOurProcesses(folder), freshHeartbeat(folder));
     }
 
-    /** Its maker writes the file first: without one it died there, under the name of a process that we can look up. */
+    /**
+     * The namespace file is written first. If it is missing, the creator died before writing it, and the pid is assumed
+     * to be local.
+     */
     private static boolean isOfOurProcesses(Path folder) throws IOException {
         try {
             return Files.readString(folder.resolve(NAMESPACE), StandardCharsets.UTF_8)
@@ -96,7 +101,7 @@ final class DriverFolders {
 
     private static boolean freshHeartbeat(Path folder) {
         try {
-            // Aeron compares with wall-clock time, our drivers do not go by it
+            // Aeron compares the heartbeat with the wall clock, but our drivers use DriverClock.
             long jumpedMs =
                     System.currentTimeMillis() - DriverClock.of(driver(folder)).time();
             return CommonContext.isDriverActive(
@@ -104,7 +109,7 @@ final class DriverFolders {
                     DriverFolderRule.FRESH_HEARTBEAT_MS + jumpedMs,
                     line -> LOG.debug("{}", line));
         } catch (RuntimeException e) {
-            // A torn or foreign counters file has no heartbeat; whether the process lives decides.
+            // A corrupt or incompatible counters file counts as no heartbeat.
             LOG.debug("no heartbeat in {}: {}", folder, e.toString());
             return false;
         }
@@ -118,7 +123,7 @@ final class DriverFolders {
         return ((Number) Files.getAttribute(path, "unix:uid", LinkOption.NOFOLLOW_LINKS)).longValue();
     }
 
-    /** Removes a folder with all it holds; links are removed, not followed. Another process may be doing the same. */
+    /** Deletes a folder recursively, without following links. Tolerates concurrent deletion by another process. */
     static void delete(Path folder) throws IOException {
         if (!Files.exists(folder, LinkOption.NOFOLLOW_LINKS)) {
             return;

@@ -1,11 +1,11 @@
 package org.steelworks.core.aeron;
 
 /**
- * Where a process receives frames.
+ * The address at which a process receives frames.
  *
- * @param machine names the media driver: processes with equal names share memory
- * @param stream inbox of the process, unique per machine and never used twice (see {@link StreamPlan#inboxStream})
- * @param udp {@code host:port}, empty if it receives from its own machine only; port 0 lets the kernel choose
+ * @param machine identifies the media driver; processes with the same value share memory
+ * @param stream the inbox's stream ID, unique per machine and never reused (see {@link StreamPlan#inboxStream})
+ * @param udp {@code host:port}, or empty for local traffic only; port 0 lets the kernel choose
  */
 public record Endpoint(String machine, int stream, String udp) {
     public Endpoint {

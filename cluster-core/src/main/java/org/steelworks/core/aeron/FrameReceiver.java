@@ -20,13 +20,15 @@ import org.steelworks.core.tcp.TcpSink;
 import org.steelworks.core.tcp.TcpTransport;
 
 /**
- * Takes frames from the inbox, refuses and counts what is not sound, not of an accepted run or of an ended generation,
- * and puts chunks straight into the memory that the sink gives. Chunks may come twice and in any order. Where a frame names
- * the place of an item, the item is copied from there at once, unless the sink reads it there. Items from TCP
- * pass the same checks. Once an item is complete, no other transfer of it writes to its memory. One thread.
+ * Polls the inbox and reassembles items directly in the sink's buffers. Chunks may be duplicated or reordered. Invalid
+ * frames, and frames of an unknown run or an old generation, are rejected and counted. Items from TCP pass the same
+ * checks.
+ *
+ * <p>If a frame holds a shared-memory location, the item is copied from there immediately, unless the sink reads it in
+ * place. Once an item is complete, no other transfer of it writes to its buffer. Not thread-safe.
  */
 final class FrameReceiver {
-    /** Frames taken from one subscription before it is the next one's turn. */
+    /** The maximum number of frames per poll of one subscription. */
     private static final int BURST = 64;
 
     private static final long UNKNOWN_RUN = Long.MIN_VALUE;
@@ -42,7 +44,7 @@ final class FrameReceiver {
             (buffer, offset, length, header) -> onFragment(buffer, offset, length);
     private final ControlledFragmentHandler opening =
             (buffer, offset, length, header) -> onSealed(buffer, offset, length);
-    /** Of what comes from other machines, or null. */
+    /** Decrypts frames from other machines. Null without encryption. */
     private final FrameSeal seal;
 
     /** Null if this process does not use TCP. */
@@ -71,7 +73,7 @@ final class FrameReceiver {
         return tcp;
     }
 
-    /** From now on frames of this run are taken if their generation is not older; older partial items are given up. */
+    /** Starts accepting this run's frames of {@code generation} or later, and abandons older partial items. */
     void accept(long runTag, long generation) {
         oldestGeneration.put(runTag, generation);
         places.forget();
@@ -85,12 +87,12 @@ final class FrameReceiver {
         abandon(key -> key.runTag() == runTag);
     }
 
-    /** Gives up one partly received item. */
+    /** Abandons one partly received item. */
     void abandon(FrameKey key) {
         abandon(key::equals);
     }
 
-    /** Whether somebody sends over the network: the first subscription is that of this machine's memory. */
+    /** Whether a sender is connected over the network. Subscription 0 is IPC, and subscription 1 is UDP. */
     boolean isReached() {
         return inbox.size() > 1 && inbox.get(1).isConnected();
     }
@@ -104,7 +106,7 @@ final class FrameReceiver {
         return assembly.size();
     }
 
-    /** @return frames read. What the sink throws comes out here */
+    /** Polls the inbox and returns the number of frames read. Rethrows exceptions from the sink. */
     int doWork() {
         int frames = 0;
         for (int i = 0; i < inbox.size(); i++) {
@@ -119,7 +121,7 @@ final class FrameReceiver {
         return frames;
     }
 
-    /** A frame of another machine. */
+    /** Handles an encrypted frame from another machine. */
     private ControlledFragmentHandler.Action onSealed(DirectBuffer buffer, int offset, int length) {
         UnsafeBuffer frame = seal.open(buffer, offset, length);
         if (frame == null) {
@@ -129,10 +131,11 @@ final class FrameReceiver {
         return onFragment(frame, 0, frame.capacity());
     }
 
-    /** Aeron passes an exception of its handler to an error log and goes on: keep it for our own thread. */
+    /** Saves any exception to rethrow after the poll, because Aeron would only log it and continue. */
     private ControlledFragmentHandler.Action onFragment(DirectBuffer buffer, int offset, int length) {
         try {
-            // After a whole item the owner's thread has other things to do first, such as what came of the item before.
+            // Stop polling after a whole shared-memory item, so that the caller can first handle pending work, such as
+            // results of the previous item.
             return take(buffer, offset, length)
                     ? ControlledFragmentHandler.Action.BREAK
                     : ControlledFragmentHandler.Action.CONTINUE;
@@ -150,7 +153,11 @@ final class FrameReceiver {
         }
     }
 
-    /** One frame, or whatever else came. @return whether it named the place of an item that is taken */
+    /**
+     * Handles one frame, which may be malformed.
+     *
+     * @return whether it was the shared-memory location of an accepted item
+     */
     boolean take(DirectBuffer buffer, int offset, int length) {
         counters.add(Counter.FRAMES_IN, 1);
         counters.add(Counter.BYTES_IN, length);
@@ -219,7 +226,7 @@ final class FrameReceiver {
         sink.onComplete(item.key(), item.memory());
     }
 
-    /** Gives up what has arrived of a bulk item in frames, from any sender. */
+    /** Abandons any partial copy of a bulk item that arrived in frames, from any sender. */
     private void abandonFrames(FrameKey key) {
         if (key.kind().bulk() && assembly.size() > 0) {
             FrameKey item = key.fromAnybody();
@@ -227,7 +234,7 @@ final class FrameReceiver {
         }
     }
 
-    /** Copies the item that a frame names the place of; what came of it in chunks before is overwritten. */
+    /** Reads an item from the shared-memory location in a frame. This overwrites any chunks of it received earlier. */
     private FrameRefusal fetch(FrameKey key, DirectBuffer buffer, int offset) {
         ByteBuffer chunk = ByteBuffer.allocate(decoder.chunkLength());
         buffer.getBytes(offset, chunk, 0, chunk.capacity());

@@ -31,17 +31,17 @@ final class FrameSeal {
     private static final int TAG = 16;
     private static final int SALT = 16;
     private static final int NONCE = 12;
-    /** What a sealed frame is longer by. */
+    /** The bytes that encryption adds to a frame. */
     static final int LENGTH = TAG + SALT + Long.BYTES;
 
-    /** The compiler counts calls, not bytes. */
+    /** Warm-up frames are small, because JIT compilation depends on the number of calls. */
     private static final int WARM_BYTES = 88;
 
     private static final int WARM_FRAMES = 8000;
     private static final long WARM_AT_MOST_NS = 5_000_000_000L;
 
     static final long FRAMES_PER_KEY = 1L << 27;
-    /** Senders whose keys are kept. */
+    /** The maximum number of cached sender keys. */
     private static final int KEPT_KEYS = 4096;
 
     private final DataKeys source;
@@ -76,7 +76,7 @@ final class FrameSeal {
         }
     }
 
-    /** By the secret in a file; null without a file. */
+    /** Creates and warms up a cipher for the secrets in a file. Returns null if {@code file} is null. */
     static FrameSeal of(Path file) {
         if (file == null) {
             return null;
@@ -86,15 +86,18 @@ final class FrameSeal {
         return seal;
     }
 
-    /** The cluster's secrets at the moment. Any thread. */
+    /** Returns the cluster's current secrets. Thread-safe. */
     List<SecretKeySpec> secrets() {
         return source.current();
     }
 
-    /** Java's first frames take a hundred times as long as later ones: too long for peers that wait for a step. */
+    /**
+     * Triggers JIT compilation. Before it, a frame takes 100 times as long, which is too slow for peers that wait for a
+     * step.
+     */
     private void warmUp() {
         if (System.getProperty("java.vm.info", "").contains("emulated-client")) {
-            // without the second compiler they stay slow
+            // Without C2, warm-up does not help.
             return;
         }
         UnsafeBuffer frame = new UnsafeBuffer(ByteBuffer.allocateDirect(WARM_BYTES + LENGTH));
@@ -122,7 +125,7 @@ final class FrameSeal {
         return new SecretKeySpec(mac.doFinal(of), "AES");
     }
 
-    /** Seals a frame where it lies; there must be room for {@link #LENGTH} bytes after it. */
+    /** Encrypts a frame in place. The buffer must have {@link #LENGTH} spare bytes after the frame. */
     void seal(MutableDirectBuffer buffer, int offset, int length) {
         reserve(length + LENGTH);
         buffer.getBytes(offset, in, 0, length);
@@ -144,7 +147,7 @@ final class FrameSeal {
         }
     }
 
-    /** The frame in {@code length} bytes, or null where they were not sealed with the cluster's secret; valid until the next call. */
+    /** Decrypts a frame. Returns null if it fails authentication. The result is valid until the next call. */
     UnsafeBuffer open(DirectBuffer buffer, int offset, int length) {
         int sealed = length - SALT - Long.BYTES;
         if (sealed < TAG) {

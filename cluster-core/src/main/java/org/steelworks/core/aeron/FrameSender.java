@@ -11,11 +11,11 @@ import org.steelworks.core.frame.PlaceFrame;
 import org.steelworks.core.tcp.TcpTransport;
 
 /**
- * Sends items to peers, each on its {@link PeerRoute}. Nothing blocks: what the log has no room for stays queued by reference
- * and goes on in {@link #doWork()}, peers taking turns. One thread.
+ * Sends items to peers through their {@link PeerRoute}s, without blocking. Items that do not fit in the log are queued
+ * by reference, and {@link #doWork()} sends them round-robin across peers. Not thread-safe.
  */
 final class FrameSender {
-    /** Chunks one peer may send before it is the next one's turn. */
+    /** The maximum number of chunks sent to one peer per round. */
     private static final int BURST = 16;
 
     private static final PeerRoute[] NO_LINKS = {};
@@ -110,7 +110,7 @@ final class FrameSender {
         }
     }
 
-    /** @return how much was done; 0 means the caller may idle */
+    /** Returns the work count. If it is 0, the caller may idle. */
     int doWork() {
         PeerRoute[] now = turns;
         if (now.length == 0) {

@@ -2,21 +2,21 @@ package org.steelworks.core.aeron;
 
 import org.steelworks.core.frame.FrameKey;
 
-/** Seam for a faulty link: asked once per chunk by the sender. {@link #NONE} in production. */
+/** Injects link faults for tests. The sender calls it once per chunk. Production uses {@link #NONE}. */
 public interface LinkFaults {
-    /** A sound link. */
+    /** Injects no faults. */
     LinkFaults NONE = (peer, key, payloadOffset) -> Fate.PASS;
 
-    /** What happens to a chunk. */
+    /** The fault to apply to a chunk. */
     enum Fate {
         PASS,
-        /** It never leaves. */
+        /** The chunk is not sent. */
         DROP,
-        /** It leaves twice. */
+        /** The chunk is sent twice. */
         DUPLICATE,
-        /** It leaves after {@link #delayNs()}, behind later ones. */
+        /** The chunk is sent after {@link #delayNs()}, so later chunks overtake it. */
         DELAY,
-        /** One of its bits is flipped after the checksum was taken. */
+        /** One bit is flipped after the checksum is computed. */
         CORRUPT
     }
 

@@ -16,20 +16,23 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The media driver of one machine, in the node's process; its folder lives and dies with it. A process that ends without
- * {@link #close()} leaves the folder to the next start on the machine.
+ * Runs the machine's Aeron media driver in the node's process, and owns the driver's folder. If the process exits
+ * without {@link #close()}, the next start on the machine removes the folder.
  */
 public final class MediaDriverOwner implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(MediaDriverOwner.class);
 
-    /** Larger terms are reserved as they are used; small ones at once, so that a full tmpfs cannot kill the process. */
+    /**
+     * Terms of at least this size use sparse files. Smaller ones are preallocated, so that a full tmpfs cannot kill the
+     * process.
+     */
     private static final int SPARSE_FROM_BYTES = 64 << 20;
 
     private static final long MIB = 1L << 20;
 
     /**
-     * Senders that may fill one socket at the same time, each with a window of its own. What does not fit is lost and sent again,
-     * which costs far more than a smaller window.
+     * The number of concurrent senders whose windows must fit in one socket buffer. Overflow causes loss and
+     * retransmission, which costs far more than a smaller window.
      */
     private static final int SENDERS_AT_ONCE = 4;
 
@@ -79,7 +82,7 @@ public final class MediaDriverOwner implements AutoCloseable {
         return DriverFolders.driver(folder);
     }
 
-    /** Datagrams that were no Aeron frames. */
+    /** Returns the number of datagrams that were not Aeron frames. */
     public long invalidPackets() {
         return driver.context()
                 .systemCounters()
@@ -87,7 +90,7 @@ public final class MediaDriverOwner implements AutoCloseable {
                 .get();
     }
 
-    /** Errors the driver has met. */
+    /** Returns the driver's error count. */
     public long errors() {
         return driver.context()
                 .systemCounters()
@@ -151,12 +154,12 @@ public final class MediaDriverOwner implements AutoCloseable {
                 .errorHandler(e -> LOG.warn("media driver in {}: {}", driverFolder, e.toString()));
     }
 
-    /** A claim is taken from a client that can no longer commit it, so later than clients are given up. */
+    /** Exceeds the client timeout, so that a claim is unblocked only when its client can no longer commit it. */
     private static long unblockTimeoutNs(long clientTimeoutNs) {
         return Math.max(Configuration.PUBLICATION_UNBLOCK_TIMEOUT_DEFAULT_NS, clientTimeoutNs + clientTimeoutNs / 2);
     }
 
-    /** What the kernel gives of a socket buffer; the driver refuses a window beyond it. */
+    /** Returns the socket buffer size that the kernel grants. The driver rejects a larger window. */
     private static int grantedBuffer(int askedBytes) {
         try (DatagramChannel probe = DatagramChannel.open()) {
             probe.setOption(StandardSocketOptions.SO_RCVBUF, askedBytes);

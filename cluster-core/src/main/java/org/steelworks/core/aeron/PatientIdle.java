@@ -4,12 +4,12 @@ import java.util.concurrent.locks.LockSupport;
 import org.agrona.concurrent.IdleStrategy;
 
 /**
- * Sleeps ever longer while there is nothing to do: each sleep is a small share of the time slept since the last work. So
- * work that follows work is seen within microseconds, work that follows a long computation within milliseconds, and a
- * thread that waits for a computation hardly ever takes the processor from it. One thread only.
+ * An idle strategy that sleeps for a small fraction of the time since the last work. A busy thread reacts within
+ * microseconds. During a long computation, the thread reacts within milliseconds and uses almost no CPU. Not
+ * thread-safe.
  */
 final class PatientIdle implements IdleStrategy {
-    /** A message comes at most this share of the idle time late. */
+    /** Each sleep, and so the added latency, is the idle time divided by this number. */
     private static final int SHARE = 16;
 
     private static final long SHORTEST_NS = 1_000;
@@ -17,7 +17,7 @@ final class PatientIdle implements IdleStrategy {
     private final long longestNs;
     private long sleptNs;
 
-    /** @param longestNs longest sleep */
+    /** @param longestNs the maximum sleep */
     PatientIdle(long longestNs) {
         this.longestNs = longestNs;
     }
@@ -33,13 +33,13 @@ final class PatientIdle implements IdleStrategy {
 
     @Override
     public void idle() {
-        // by the clock: the kernel makes 50 microseconds and more of the shortest sleep
+        // Measure the actual sleep: the kernel extends even the shortest to 50 microseconds or more.
         long fromNs = System.nanoTime();
         LockSupport.parkNanos(sleepNs(sleptNs, longestNs));
         sleptNs += System.nanoTime() - fromNs;
     }
 
-    /** How long to sleep after having slept that long. */
+    /** Returns the next sleep duration, given the total time slept since the last work. */
     static long sleepNs(long sleptNs, long longestNs) {
         return Math.min(longestNs, Math.max(SHORTEST_NS, sleptNs / SHARE));
     }

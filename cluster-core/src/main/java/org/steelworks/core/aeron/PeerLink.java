@@ -11,10 +11,15 @@ import org.steelworks.core.aeron.DataPlaneCounters.Counter;
 import org.steelworks.core.frame.FrameKey;
 
 /**
- * One peer's publication and what waits for it.
+ * The Aeron publication and send queue for one peer. State transitions:
  *
- * <p>Transitions: WAITING → OPENING (time came); OPENING → OPEN (driver answered) or WAITING (driver refused); OPEN →
- * WAITING (closed by the driver, at its last position, or without reader for too long); any → CLOSED (disconnected).
+ * <ul>
+ *   <li>WAITING → OPENING when the backoff expires.
+ *   <li>OPENING → OPEN when the driver accepts, or WAITING when it refuses.
+ *   <li>OPEN → WAITING when the driver closes the publication, it reaches its maximum position, or it has no subscriber
+ *       for too long.
+ *   <li>Any state → CLOSED on disconnect.
+ * </ul>
  */
 final class PeerLink {
     private static final Logger LOG = LoggerFactory.getLogger(PeerLink.class);
@@ -81,7 +86,7 @@ final class PeerLink {
             return SendResult.NOT_CONNECTED;
         }
         if (queue.has(item.key())) {
-            // a slow link has not come to it yet, and its reader has asked again
+            // The receiver requested an item again that is still queued on a slow link.
             item.end(SendListener.Outcome.DROPPED);
             return SendResult.SENT;
         }
@@ -93,7 +98,7 @@ final class PeerLink {
         return SendResult.SENT;
     }
 
-    /** Brings the publication and at most {@code burst} chunks forward. @return how much was done */
+    /** Advances the state machine and sends at most {@code burst} chunks. Returns the work count. */
     int doWork(int burst, long nowNs) {
         return switch (state) {
             case WAITING -> whileWaiting(nowNs);
@@ -111,12 +116,12 @@ final class PeerLink {
         return queue.has(key);
     }
 
-    /** Removes and returns the bulk items of which no byte has left. Their listeners are not told. */
+    /** Removes and returns the bulk items that have not started sending. Their listeners are not called. */
     List<PendingSend> withdrawBulk() {
         return queue.removeAll(item -> item.key().kind().bulk() && item.sent() == 0);
     }
 
-    /** @param revoke whether the reader loses what it has not read; else that lingers for it */
+    /** @param revoke whether to discard unread data instead of letting it linger */
     void close(boolean revoke, long nowNs) {
         if (state != State.CLOSED) {
             release(revoke);
@@ -178,7 +183,7 @@ final class PeerLink {
 
     private int progress(int burst, long nowNs) {
         if (progressing) {
-            // A listener sends from inside its callback: the loop below goes on with what it queued.
+            // Reentrant call from a listener. The outer call's loop will send the newly queued item.
             return 0;
         }
         progressing = true;
@@ -193,7 +198,7 @@ final class PeerLink {
         }
     }
 
-    /** One chunk. @return false if nothing waits, or the log has no room */
+    /** Sends one chunk. Returns false if the queue is empty or the log is full. */
     private boolean step(long nowNs) {
         PendingSend item = queue.next();
         if (item == null) {
@@ -214,7 +219,7 @@ final class PeerLink {
         return true;
     }
 
-    /** What the full stream holds is still read; what waits goes through the next one, which is opened at once. */
+    /** Replaces an exhausted stream immediately. Its data stays readable, and queued items use the new stream. */
     private void followOn(long nowNs) {
         release(false);
         writer.clear();

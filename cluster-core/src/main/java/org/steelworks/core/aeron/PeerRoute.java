@@ -16,7 +16,7 @@ final class PeerRoute {
     private final Endpoint endpoint;
     private final SenderContext context;
     private final PeerLink stream;
-    /** Of the large stream; null if {@link #stream} is large itself. */
+    /** The route of the large stream, or null if {@link #stream} is already large. */
     private final StreamPlan.Route largeRoute;
     /** Null if this process does not use TCP. */
     private final TcpTransport transport;
@@ -49,7 +49,7 @@ final class PeerRoute {
         return stream;
     }
 
-    /** @param peers that get bulk items from this process over the network */
+    /** @param peers the number of remote peers that receive bulk items from this process */
     void openBulk(int peers, long nowNs) {
         if (largeRoute != null && transport == null) {
             openLarge(nowNs);

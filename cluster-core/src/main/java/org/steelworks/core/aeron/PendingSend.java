@@ -4,14 +4,17 @@ import java.nio.ByteBuffer;
 import org.steelworks.core.frame.FrameKey;
 import org.steelworks.core.frame.PlaceFrame;
 
-/** An item on its way into a log, by reference to its owner's memory; or, in one chunk, the place where it lies. */
+/**
+ * A queued item and its send progress. The payload is a reference to the owner's buffer, or a single chunk that holds
+ * the item's shared-memory location.
+ */
 final class PendingSend {
     private final FrameKey key;
     private final ByteBuffer payload;
     private final int offset;
     private final int length;
     private final SendListener listener;
-    /** Bytes of the item where only its place is sent, else -1. */
+    /** The item's size in bytes if only its location is sent, otherwise -1. */
     private final int placedLength;
 
     private int sent;
@@ -31,18 +34,18 @@ final class PendingSend {
         this.placedLength = placedLength;
     }
 
-    /** An item of {@code length} bytes that the receiver copies itself. */
+    /** Creates a send of the location only. The receiver reads the {@code length} bytes from shared memory. */
     static PendingSend placed(FrameKey key, PlaceFrame place, int length, SendListener listener) {
         ByteBuffer bytes = place.encode();
         return new PendingSend(key, bytes, 0, bytes.remaining(), listener, length);
     }
 
-    /** Whether the payload is the item's place. */
+    /** Whether the payload is the item's shared-memory location. */
     boolean isPlace() {
         return placedLength >= 0;
     }
 
-    /** Bytes of the item, wherever they are. */
+    /** Returns the size of the item itself in bytes, even if only its location is sent. */
     int itemLength() {
         return isPlace() ? placedLength : length;
     }
@@ -60,7 +63,7 @@ final class PendingSend {
         return payload.duplicate().clear().slice(offset, length);
     }
 
-    /** Bytes that left. */
+    /** Returns the bytes sent so far. */
     int sent() {
         return sent;
     }
@@ -74,7 +77,7 @@ final class PendingSend {
         return Math.min(largest, length - sent);
     }
 
-    /** The link's answer for the next chunk: asked once, however often the log has no room. */
+    /** Returns the injected fault for the next chunk. It is drawn once, and reused for retries. */
     LinkFaults.Fate fate(LinkFaults faults, PeerId peer) {
         if (fate == null) {
             fate = faults.fate(peer, key, sent);
@@ -82,7 +85,7 @@ final class PendingSend {
         return fate;
     }
 
-    /** The next chunk left. @return whether it was the last */
+    /** Records that a chunk was sent, and returns whether it was the last. */
     boolean advance(int chunk) {
         sent += chunk;
         fate = null;

@@ -7,9 +7,12 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.OptionalLong;
 
-/** When a process started, in clock ticks since boot: with the pid it names a process for ever, whatever clocks do. */
+/**
+ * Reads a process's start time, in clock ticks since boot. With the pid, it identifies a process despite pid reuse and
+ * clock changes.
+ */
 final class ProcessStart {
-    /** Field 22 of {@code /proc/PID/stat}, counted behind the command name: proc(5). */
+    /** The index of field 22 of {@code /proc/PID/stat} among the fields after the command name. See proc(5). */
     private static final int FIELD = 22 - 3;
 
     private ProcessStart() {}
@@ -22,7 +25,7 @@ final class ProcessStart {
         } catch (NoSuchFileException e) {
             return OptionalLong.empty();
         }
-        // The command name may hold blanks and brackets itself.
+        // The command name may contain spaces and parentheses.
         String[] fields = stat.substring(stat.lastIndexOf(')') + 2).split(" ");
         return OptionalLong.of(Long.parseLong(fields[FIELD]));
     }

@@ -2,20 +2,23 @@ package org.steelworks.core.aeron;
 
 import java.nio.ByteBuffer;
 
-/** An item that lies in the memory of another process of this machine. Any thread. */
+/** An item in the shared memory of another local process. Thread-safe. */
 @FunctionalInterface
 public interface RemoteItem {
-    /** Makes the item readable; null if its sender has given its memory back. Whoever opens it closes it. */
+    /** Opens a view, which the caller must close. Returns null if the sender has freed the memory. */
     View open();
 
-    /** The item's bytes for a while. One thread. */
+    /** A temporary view of the item's bytes. Not thread-safe. */
     interface View extends AutoCloseable {
-        /** Read-only and little-endian; its sender may overwrite them at any time. Not to be used once this is closed. */
+        /**
+         * Returns a read-only, little-endian buffer, valid until the view is closed. The sender may overwrite it at any
+         * time.
+         */
         ByteBuffer bytes();
 
         /**
-         * Whether all that was read so far was the item. If not, its sender overwrites it or is about to: what was made of it
-         * means nothing, and it will not come back.
+         * Whether all reads so far were valid. If false, the sender is reusing the buffer: discard anything computed
+         * from it. The item will not become valid again.
          */
         boolean intact();
 

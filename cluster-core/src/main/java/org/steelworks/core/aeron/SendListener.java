@@ -2,17 +2,20 @@ package org.steelworks.core.aeron;
 
 import org.steelworks.core.frame.FrameKey;
 
-/** Learns when the memory of an item that was {@link SendResult#SENT} may be reused. */
+/** Notified when the buffer of a {@link SendResult#SENT} item may be reused. */
 @FunctionalInterface
 public interface SendListener {
     /** For memory that never changes. */
     SendListener NONE = (key, outcome) -> {};
 
-    /** How an item ended. */
+    /** The outcome of a send. */
     enum Outcome {
-        /** All bytes are in the log, or were read from the TCP connection. That is not receipt: a reader may still ask for it again. */
+        /**
+         * All bytes are in the log, or were read from the TCP connection. This is not an acknowledgement: the receiver
+         * may still request the item again.
+         */
         LOGGED,
-        /** Given up: its generation was cancelled, the peer is gone, or the same item waits for it already. */
+        /** The item's generation was cancelled, the peer is gone, or the same item is already queued. */
         DROPPED
     }
 

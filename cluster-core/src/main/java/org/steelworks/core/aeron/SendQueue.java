@@ -11,7 +11,10 @@ import java.util.function.Predicate;
 import org.steelworks.core.frame.FrameKey;
 import org.steelworks.core.frame.FrameKind;
 
-/** Items waiting for one peer: urgent ones first, patient ones last, each sort in order of arrival and bounded by itself. */
+/**
+ * The items queued for one peer, in three priorities: urgent, bulk and background state copies. Each priority is a
+ * separately bounded FIFO queue.
+ */
 final class SendQueue {
     private final int maxItems;
     private final Deque<PendingSend> urgent = new ArrayDeque<>();
@@ -23,12 +26,11 @@ final class SendQueue {
         this.maxItems = maxItems;
     }
 
-    /** Whether an item with these bytes waits already. */
     boolean has(FrameKey key) {
         return keys.contains(key);
     }
 
-    /** @return false if there is no room; nothing changed then */
+    /** Adds an item, or returns false without any change if its queue is full. */
     boolean offer(PendingSend item) {
         Deque<PendingSend> queue = queueOf(item.key());
         if (queue.size() == maxItems) {
@@ -39,13 +41,13 @@ final class SendQueue {
         return true;
     }
 
-    /** The item whose chunk goes next, null if none waits. */
+    /** Returns the item to send next, or null if the queue is empty. */
     PendingSend next() {
         Deque<PendingSend> waiting = !urgent.isEmpty() ? urgent : !bulk.isEmpty() ? bulk : patient;
         return waiting.peekFirst();
     }
 
-    /** Removes what {@link #next()} gave. */
+    /** Removes the item that {@link #next()} returned. */
     void removeNext(PendingSend item) {
         queueOf(item.key()).removeFirst();
         keys.remove(item.key());
@@ -69,7 +71,7 @@ final class SendQueue {
         if (key.kind().urgent()) {
             return urgent;
         }
-        // steps go on while state is copied
+        // State copies have the lowest priority, so that training continues during them.
         return key.kind() == FrameKind.STATE ? patient : bulk;
     }
 

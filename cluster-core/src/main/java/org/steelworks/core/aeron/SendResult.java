@@ -1,13 +1,13 @@
 package org.steelworks.core.aeron;
 
-/** What became of an item that was handed to a sender. */
+/** Whether a sender accepted an item. */
 public enum SendResult {
-    /** Taken: its bytes are in the log or will be; the listener says when their memory is free again. */
+    /** Accepted. The listener is called when the item's buffer may be reused. */
     SENT,
-    /** Not taken: the peer has as many items waiting as it may. Try again after some work was done. */
+    /** Rejected because the peer's queue is full. Retry after more work has been done. */
     BACK_PRESSURED,
-    /** Not taken: nobody receives at the other end at the moment; the stream is being opened. */
+    /** Rejected because the stream is still opening or has no subscriber. */
     NOT_CONNECTED,
-    /** Not taken: the peer is unknown, or was disconnected. */
+    /** Rejected because the peer is unknown or was disconnected. */
     CLOSED
 }

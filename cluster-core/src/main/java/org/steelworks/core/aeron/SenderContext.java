@@ -3,9 +3,9 @@ package org.steelworks.core.aeron;
 import io.aeron.Aeron;
 
 /**
- * What all links of one sender share.
+ * The dependencies shared by all links of one sender.
  *
- * @param seal of what leaves the machine, or null
+ * @param seal the cipher for frames to other machines, or null
  */
 record SenderContext(
         Aeron client,

@@ -11,12 +11,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Names of the files in which processes of one node share memory. They lie beside the driver, in the folder that only the
- * node's user can read and that goes with the node. Bytes of a file: its edition (u64, little-endian), zeros up to
- * {@link #HEADER}, then the buffer.
+ * Names the files through which the processes of one node share memory. They are stored next to the driver's directory,
+ * in a folder that is private to the node's user and is deleted when the node stops.
+ *
+ * <p>A file holds a version counter (u64, little-endian), zeros up to {@link #HEADER}, and then the buffer.
  */
 final class SharedFiles {
-    /** Bytes before the buffer: a page, so that the buffer is aligned to one. */
+    /** The header size in bytes. It is one page, so that the buffer is page-aligned. */
     static final int HEADER = 4096;
 
     private static final Logger LOG = LoggerFactory.getLogger(SharedFiles.class);
@@ -36,7 +37,7 @@ final class SharedFiles {
         return folder.resolve("memory-" + pid + "-" + start + "-" + number);
     }
 
-    /** Removes files of processes that are gone: one that was killed could not. What cannot be removed goes with the folder. */
+    /** Removes the files left by killed processes. Files that cannot be removed now are deleted with the folder. */
     void removeStale() throws IOException {
         try (DirectoryStream<Path> files = Files.newDirectoryStream(folder, "memory-*")) {
             for (Path file : files) {

@@ -27,33 +27,34 @@ import org.steelworks.core.tensor.BufferSource;
 import org.steelworks.core.tensor.CommonBuffer;
 
 /**
- * Buffers of this process that its peers on the machine can read: each is a mapped file in the folder of the node. What a data
- * plane sends from them to such a peer is their place; the peer reads the bytes there ({@link SharedReader}), whenever it gets
- * to it. So a sender says before it overwrites one ({@link #renew}), which changes the edition of its file, and a reader whose
- * edition changed throws away what it read.
+ * Allocates buffers that local peers can read. Each is a memory-mapped file in the node's folder. The data plane sends
+ * such a peer only an item's location, and the peer reads it later with {@link SharedReader}.
  *
- * <p>Where there is too little room, buffers are the process's own and travel as bytes. A buffer that nobody refers to any more
- * gives its file back. Any thread.
+ * <p>A sender must call {@link #renew} before overwriting a buffer. As in a seqlock, this increments the file's version
+ * (its edition), and a reader that sees a changed version discards what it read.
+ *
+ * <p>If shared memory is short, buffers are private and their contents are copied to peers. A file is deleted when its
+ * buffer is garbage-collected. Thread-safe.
  */
 final class SharedMemory implements BufferSource, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(SharedMemory.class);
     private static final VarHandle LONGS = MethodHandles.byteBufferViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
     private static final Cleaner CLEANER = Cleaner.create();
     private static final int ZEROS = 1 << 16;
-    /** Numbers of the files of all shared memories of this process. */
+    /** Numbers the files of all instances in this process. */
     private static final AtomicInteger FILES = new AtomicInteger();
 
     private final boolean sharing;
     private final SharedFiles files;
     private final long pid = ProcessHandle.current().pid();
     private final long start;
-    /** By address of their first byte behind the header. */
+    /** Keyed by the address of the first byte after the header. */
     private final NavigableMap<Long, Region> regions = new ConcurrentSkipListMap<>();
 
     private volatile boolean closed;
     private volatile boolean told;
 
-    /** @param mapped whole file; only for as long as somebody uses the buffer */
+    /** @param mapped the mapping of the whole file, which lives as long as the buffer is referenced */
     private record Region(int file, long address, long bytes, WeakReference<MappedByteBuffer> mapped) {}
 
     SharedMemory(boolean sharing, SharedFiles files) {
@@ -139,7 +140,10 @@ final class SharedMemory implements BufferSource, AutoCloseable {
         return mapped.slice(SharedFiles.HEADER, bytes).order(ByteOrder.LITTLE_ENDIAN);
     }
 
-    /** A page that the file system has not given yet would be asked for by a store, and end the process if there is none. */
+    /**
+     * Writes zeros to allocate every page now. A store to an unallocated page would crash the process if the file
+     * system were full.
+     */
     static void fill(FileChannel channel, long bytes) throws IOException {
         ByteBuffer zeros = ByteBuffer.allocateDirect(ZEROS);
         for (long at = 0; at < bytes; at += zeros.limit()) {
@@ -184,11 +188,11 @@ final class SharedMemory implements BufferSource, AutoCloseable {
         if (mapped != null) {
             LONGS.getAndAdd(mapped, 0, 1L);
         }
-        // no store that follows may be seen before the new edition
+        // The new version must be visible before any later store.
         VarHandle.fullFence();
     }
 
-    /** Whose bytes these are; null if no other process can read them. */
+    /** Returns the region that contains these bytes, or null if they are not in shared memory. */
     private Region region(ByteBuffer buffer, int offset, int length) {
         if (!buffer.isDirect() || length == 0 || regions.isEmpty()) {
             return null;
@@ -198,12 +202,12 @@ final class SharedMemory implements BufferSource, AutoCloseable {
         return below == null || address + length > below.getKey() + below.getValue().bytes ? null : below.getValue();
     }
 
-    /** Where these bytes lie for other processes; null if no other process can read them. */
+    /** Returns the location at which peers can read these bytes, or null if they are not in shared memory. */
     PlaceFrame find(ByteBuffer payload, int offset, int length) {
         Region region = region(payload, offset, length);
         MappedByteBuffer mapped = region == null ? null : region.mapped.get();
         if (mapped == null) {
-            // not in a file, or in one that is gone: the addresses belong to somebody else by now
+            // The bytes are not shared, or the mapping was freed and its addresses were reused.
             return null;
         }
         long at = SharedFiles.HEADER + BufferUtil.address(payload) + offset - region.address;
@@ -211,8 +215,8 @@ final class SharedMemory implements BufferSource, AutoCloseable {
     }
 
     /**
-     * Unmaps what nobody uses any more: nothing else would before the heap is full, however much is mapped. Takes as long as a
-     * collection of the heap.
+     * Runs a garbage collection to unmap unreferenced buffers. Otherwise they would stay mapped until the heap fills
+     * up.
      */
     void reclaim() {
         if (!regions.isEmpty()) {
@@ -220,7 +224,7 @@ final class SharedMemory implements BufferSource, AutoCloseable {
         }
     }
 
-    /** Peers find nothing any more; buffers in use stay usable. */
+    /** Deletes the files, so that peers can no longer open them. Existing buffers stay usable. */
     @Override
     public void close() {
         closed = true;

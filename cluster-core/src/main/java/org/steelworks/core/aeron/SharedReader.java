@@ -16,9 +16,9 @@ import org.slf4j.LoggerFactory;
 import org.steelworks.core.frame.PlaceFrame;
 
 /**
- * Opens items that lie in the {@link SharedMemory} of other processes. A file is mapped when its first item is opened, and stays
- * mapped until {@link #forget}, as the same places are read step after step: to map a bucket anew each time takes the kernel
- * longer than to read it. Any thread.
+ * Reads items from the {@link SharedMemory} of other processes. A file is mapped on first use and stays mapped until
+ * {@link #forget}, because every step reads the same locations, and mapping a bucket costs more than reading it.
+ * Thread-safe.
  */
 final class SharedReader {
     private static final Logger LOG = LoggerFactory.getLogger(SharedReader.class);
@@ -27,7 +27,7 @@ final class SharedReader {
     private final SharedFiles files;
     private final Map<Source, MappedFile> mapped = new HashMap<>();
 
-    /** A file of a process. */
+    /** Identifies a shared file by its process and number. */
     private record Source(long pid, long start, int file) {}
 
     SharedReader(SharedFiles files) {
@@ -45,7 +45,7 @@ final class SharedReader {
             }
             return file.item(place, length);
         } catch (IOException e) {
-            // Its process is gone, or gave the memory back: the item is missing, as one that was lost on the way.
+            // The sender died or freed the memory. Treat the item as lost in transit.
             LOG.debug("{} cannot be read: {}", place, e.toString());
             return null;
         }
@@ -59,9 +59,9 @@ final class SharedReader {
     }
 
     /**
-     * Copies an item to {@code into}, from position to limit; the position stays.
+     * Copies an item to the remaining bytes of {@code into}, without changing its position.
      *
-     * @return whether it was still there after it had been copied; else what is in the memory means nothing
+     * @return whether the item was still valid after the copy; if false, the copied bytes are garbage
      */
     boolean copy(PlaceFrame place, ByteBuffer into) {
         try (RemoteItem.View item = open(place, into.remaining())) {
@@ -73,13 +73,16 @@ final class SharedReader {
         }
     }
 
-    /** Unmaps all files, those that are being read when they have been. Who may send has changed: some may be of the dead. */
+    /**
+     * Unmaps each file as soon as it has no readers. Called when membership changes, since some files may belong to
+     * dead peers.
+     */
     synchronized void forget() {
         mapped.values().forEach(MappedFile::drop);
         mapped.clear();
     }
 
-    /** A whole file; unmapped when it is dropped and nobody reads an item of it. */
+    /** A reference-counted mapping. It is unmapped once it is dropped and has no readers. */
     private final class MappedFile {
         private final MappedByteBuffer bytes;
         private int readers;
@@ -136,7 +139,7 @@ final class SharedReader {
 
         @Override
         public boolean intact() {
-            // the edition is to be read after the bytes: its writer changes it before them
+            // Read the version after the data, because the writer changes it before the data.
             VarHandle.fullFence();
             return (long) LONGS.getVolatile(file.bytes, 0) == edition;
         }

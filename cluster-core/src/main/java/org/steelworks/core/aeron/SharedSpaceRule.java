@@ -1,10 +1,10 @@
 package org.steelworks.core.aeron;
 
-/** Decides whether a buffer may lie in the machine's shared memory, which the logs of all streams need as well. */
+/** Decides whether to allocate a buffer in shared memory, which the Aeron logs also need. */
 final class SharedSpaceRule {
     /**
-     * So many buffers of the wanted size must fit. It leaves room for the logs of workers that join, and for other processes that
-     * ask at the same moment and count the same room as free.
+     * Free space must be this multiple of the buffer size. The margin is for the logs of joining workers, and for other
+     * processes that allocate concurrently.
      */
     private static final int TIMES = 4;
 
@@ -12,13 +12,13 @@ final class SharedSpaceRule {
 
     private SharedSpaceRule() {}
 
-    /** @param reason a sentence why */
+    /** @param reason the explanation for the log */
     record Decision(boolean share, String reason) {}
 
     /**
-     * @param sharing what {@code steel.aeron.share-memory} says
-     * @param bytes of the buffer
-     * @param free usable bytes of the memory's file system
+     * @param sharing the value of {@code steel.aeron.share-memory}
+     * @param bytes the buffer size
+     * @param free the usable bytes of the shared-memory file system
      */
     static Decision decide(boolean sharing, long bytes, long free) {
         if (!sharing) {

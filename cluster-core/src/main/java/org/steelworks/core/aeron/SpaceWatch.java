@@ -5,8 +5,8 @@ import java.util.concurrent.TimeUnit;
 import org.agrona.concurrent.status.CountersReader;
 
 /**
- * Notices that the media driver cannot make streams for lack of shared memory. The driver tells a client nothing about a refused
- * incoming stream, so the evidence is its error counter together with the free space. One thread.
+ * Detects that the media driver cannot create streams because shared memory is full. The driver does not report a
+ * refused incoming stream to clients, so this checks its error counter and the free space. Not thread-safe.
  */
 final class SpaceWatch {
     private static final long EVERY_NS = TimeUnit.SECONDS.toNanos(1);
@@ -29,7 +29,10 @@ final class SpaceWatch {
         return counters.getCounterValue(SystemCounterDescriptor.ERRORS.id());
     }
 
-    /** What is short and what to do, from a failure of the driver until there is room for a stream again; otherwise empty. */
+    /**
+     * Returns a description of the shortage and its remedy, or an empty string. A shortage lasts from a driver error
+     * until another stream fits.
+     */
     String shortage() {
         long nowNs = context.nanoClock().nanoTime();
         if (nowNs - lookedNs < EVERY_NS) {

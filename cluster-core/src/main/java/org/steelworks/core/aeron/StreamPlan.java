@@ -1,10 +1,10 @@
 package org.steelworks.core.aeron;
 
-/** Decides how frames get from one process to another, and what shared memory that takes. */
+/** Chooses the Aeron channel between two processes, and estimates the shared memory that streams need. */
 public final class StreamPlan {
     /**
-     * What a driver needs before the first stream. Its counters, error log, loss report and command buffers take just over 47 MiB
-     * with Aeron's defaults. The rest is for the metadata page of each log.
+     * The driver's fixed overhead. Its counters, error log, loss report and command buffers take just over 47 MiB with
+     * Aeron's defaults. The rest is for the metadata page of each log.
      */
     private static final long DRIVER_BYTES = 48L << 20;
 
@@ -13,7 +13,7 @@ public final class StreamPlan {
     private static final int SMALL_TERM = 64 << 10;
 
     private static final int SMALL_MTU = SMALL_TERM / 8;
-    /** Of a small stream, with its page of metadata. */
+    /** The log size of a small stream, including its metadata page. */
     private static final long SMALL_LOG_BYTES = (long) TERMS_PER_LOG * SMALL_TERM + 4096;
 
     private static final int SLOTS = 1024;
@@ -21,12 +21,12 @@ public final class StreamPlan {
     private StreamPlan() {}
 
     /**
-     * How to reach a peer.
+     * The route to a peer.
      *
-     * @param channel Aeron URI
-     * @param stream id of the peer's inbox
-     * @param shared whether both share a media driver's memory
-     * @param reason a sentence why
+     * @param channel the Aeron URI
+     * @param stream the stream ID of the peer's inbox
+     * @param shared whether the route uses shared memory
+     * @param reason why this route was chosen
      */
     record Route(String channel, int stream, boolean shared, String reason) {}
 
@@ -59,11 +59,11 @@ public final class StreamPlan {
     }
 
     /**
-     * Stream id of a process that receives: a restarted process must take a new one, because the log of the old one
-     * blocks its senders until the driver notices the death.
+     * Returns the stream ID of a process's inbox. A restarted process needs a new ID, because the old log blocks its
+     * senders until the driver detects the death.
      *
      * @param slot distinguishes the processes of one machine, 0..1023
-     * @param incarnation how often this slot was started before
+     * @param incarnation the number of earlier starts of this slot
      */
     public static int inboxStream(int slot, int incarnation) {
         if (slot < 0 || slot >= SLOTS || incarnation < 0) {
@@ -73,17 +73,18 @@ public final class StreamPlan {
         return 1 + slot + SLOTS * (incarnation % (Integer.MAX_VALUE / SLOTS));
     }
 
-    /** Shared memory of the largest stream, without its page of metadata. */
+    /** Returns the log size of the largest stream, excluding its metadata page. */
     static long largestLogBytes(AeronSettings settings) {
         return (long) TERMS_PER_LOG * Math.max(settings.ipcTermBytes(), settings.udpTermBytes());
     }
 
     /**
-     * Shared memory that the streams of one machine take, bytes. Each pair of processes on different machines has two small streams.
-     * The feed has a large one to each worker. Without TCP, so do workers that exchange gradients, which may be all of them.
+     * Returns the shared memory that one machine's streams need. Each pair of processes on different machines has two
+     * small streams. The feed has a large stream to each worker. Without TCP, any pair of workers may also need large
+     * streams for gradients.
      *
-     * @param local data planes on the machine
-     * @param remote data planes elsewhere
+     * @param local the number of data planes on this machine
+     * @param remote the number of data planes on other machines
      */
     public static long sharedMemoryBytes(int local, int remote, AeronSettings settings) {
         long pairs = (long) local * (local - 1);

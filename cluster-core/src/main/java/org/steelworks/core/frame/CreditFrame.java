@@ -10,14 +10,14 @@ import org.steelworks.core.frame.sbe.MessageHeaderEncoder;
 import org.steelworks.core.leaf.LeafRange;
 
 /**
- * Payload of {@link FrameKind#CREDIT}: the sender wants the blocks of its leaves for some steps.
+ * The payload of {@link FrameKind#CREDIT}: a worker's request for the token blocks of a range of steps.
  *
- * @param leaves of each step
- * @param firstStep first step wanted
- * @param endStep one past the last
+ * @param leaves the worker's leaves in each step
+ * @param firstStep the first step, inclusive
+ * @param endStep the end step, exclusive
  */
 public record CreditFrame(LeafRange leaves, long firstStep, long endStep) {
-    /** Bytes of every encoded one. */
+    /** The encoded size in bytes. */
     static final int LENGTH = MessageHeaderEncoder.ENCODED_LENGTH + CreditEncoder.BLOCK_LENGTH;
 
     public CreditFrame {
@@ -26,7 +26,7 @@ public record CreditFrame(LeafRange leaves, long firstStep, long endStep) {
         }
     }
 
-    /** A new buffer from position to limit. */
+    /** Encodes this payload into a new buffer, ready for reading. */
     public ByteBuffer encode() {
         ByteBuffer bytes = ByteBuffer.allocate(LENGTH);
         new CreditEncoder()
@@ -38,7 +38,7 @@ public record CreditFrame(LeafRange leaves, long firstStep, long endStep) {
         return bytes;
     }
 
-    /** Reads from position to limit; empty if these are not the bytes of one. */
+    /** Decodes the buffer's remaining bytes. Returns empty if they are malformed. */
     public static Optional<CreditFrame> decode(ByteBuffer bytes) {
         PayloadBytes payload = PayloadBytes.of(bytes);
         if (!payload.announces(CreditDecoder.SCHEMA_ID, CreditDecoder.TEMPLATE_ID, CreditDecoder.BLOCK_LENGTH)

@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
 
-/** The items that are partly received: a bounded number, in order of their last progress. One thread at a time. */
+/** A bounded LRU table of partly received items. Not thread-safe. */
 public final class FrameAssembly {
     private final int maxItems;
     private final Map<FrameKey, PartialItem> items = new LinkedHashMap<>(16, 0.75f, true);
@@ -36,9 +36,9 @@ public final class FrameAssembly {
     }
 
     /**
-     * Begins an item.
+     * Starts assembling an item.
      *
-     * @param memory its bytes go to {@code memory.position()} and on; needs {@code totalLength} remaining
+     * @param memory the destination, filled from its position; it needs {@code totalLength} bytes remaining
      */
     public PartialItem begin(FrameKey key, int totalLength, ByteBuffer memory) {
         if (memory.remaining() < totalLength) {
@@ -51,7 +51,7 @@ public final class FrameAssembly {
         return last;
     }
 
-    /** The item longest without progress if there are more than fit, else null; it is forgotten. */
+    /** Removes and returns the least recently used item if the table is over capacity. Otherwise returns null. */
     public PartialItem evict() {
         if (items.size() <= maxItems) {
             return null;
@@ -65,14 +65,13 @@ public final class FrameAssembly {
         return evicted;
     }
 
-    /** The last item made progress without a look-up: the map's order must know before another one takes its place. */
+    /** Updates the LRU order for the cached item before it is replaced, since hits on it bypass the map. */
     private void touchLast() {
         if (last != null) {
             items.get(last.key());
         }
     }
 
-    /** Forgets one item. */
     public void forget(FrameKey key) {
         items.remove(key);
         if (last != null && last.key().equals(key)) {
@@ -80,7 +79,7 @@ public final class FrameAssembly {
         }
     }
 
-    /** Forgets and returns the items that match. */
+    /** Removes and returns the matching items. */
     public List<PartialItem> forgetAll(Predicate<FrameKey> which) {
         List<PartialItem> forgotten = new ArrayList<>();
         for (PartialItem item : List.copyOf(items.values())) {

@@ -26,7 +26,7 @@ final class FrameChecksum {
         return crc.getValue();
     }
 
-    /** Position and limit of the source belong to its owner, so a duplicate is moved; the last one is kept. */
+    /** Returns a cached duplicate, so that the source's position and limit stay unchanged. */
     @SuppressWarnings("ReferenceEquality")
     private ByteBuffer view(ByteBuffer source) {
         if (source != lastSource) {

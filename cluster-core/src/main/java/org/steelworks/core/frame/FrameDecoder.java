@@ -6,8 +6,8 @@ import org.steelworks.core.frame.sbe.Form;
 import org.steelworks.core.frame.sbe.MessageHeaderDecoder;
 
 /**
- * Reads what {@link FrameEncoder} wrote and checks it completely before a field is believed: any bytes at all give a
- * {@link FrameRefusal}, never an exception. One thread at a time; accessors hold for the last frame taken.
+ * Decodes and fully validates frames written by {@link FrameEncoder}. Malformed input yields a {@link FrameRefusal},
+ * never an exception. The accessors describe the frame just accepted. Not thread-safe.
  */
 public final class FrameDecoder {
     private final MessageHeaderDecoder messageHeader = new MessageHeaderDecoder();
@@ -19,7 +19,7 @@ public final class FrameDecoder {
     private int chunkLength;
     private boolean place;
 
-    /** @return {@link FrameRefusal#NONE} if {@code length} bytes at {@code offset} are a sound frame */
+    /** Decodes a frame, and returns {@link FrameRefusal#NONE} if it is valid. */
     public FrameRefusal decode(DirectBuffer buffer, int offset, int length) {
         FrameRefusal refusal = header(buffer, offset, length);
         if (refusal != FrameRefusal.NONE) {
@@ -53,17 +53,17 @@ public final class FrameDecoder {
         return FrameRefusal.NONE;
     }
 
-    /** The item. Chunks of one item in a row share one instance. */
+    /** Returns the item's key. Consecutive chunks of an item share one instance. */
     public FrameKey key() {
         return key;
     }
 
-    /** Bytes of the item: one buffer holds it. */
+    /** Returns the item's size in bytes, which always fits in one buffer. */
     public int totalLength() {
         return (int) totalLength;
     }
 
-    /** Where the chunk belongs in the item. */
+    /** Returns the chunk's byte offset in the item. */
     public long payloadOffset() {
         return payloadOffset;
     }
@@ -73,7 +73,7 @@ public final class FrameDecoder {
         return chunkLength;
     }
 
-    /** Whether the chunk is no part of the item, but a {@link PlaceFrame}. */
+    /** Whether the chunk is a {@link PlaceFrame} instead of item data. */
     public boolean isPlace() {
         return place;
     }

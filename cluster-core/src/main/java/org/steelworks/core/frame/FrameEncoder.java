@@ -50,10 +50,10 @@ public final class FrameEncoder {
     }
 
     /**
-     * Completes a frame that says where an item is instead of what it is.
+     * Completes a frame that carries an item's shared-memory location instead of its data.
      *
      * @param buffer holds an encoded {@link PlaceFrame} at {@code offset + HEADER_LENGTH}
-     * @param totalLength bytes of the item
+     * @param totalLength the item's size in bytes
      */
     public void encodePlace(MutableDirectBuffer buffer, int offset, FrameKey key, long totalLength) {
         encode(buffer, offset, key, Form.PLACE, totalLength, 0, PlaceFrame.LENGTH);

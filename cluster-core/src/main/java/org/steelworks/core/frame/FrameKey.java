@@ -3,18 +3,18 @@ package org.steelworks.core.frame;
 import org.steelworks.core.leaf.LeafTree;
 
 /**
- * Names one item of the data plane. Equal keys mean equal bytes: so an item may be sent again at any time, and a
- * receiver may take any part of it from any sending.
+ * Identifies a data plane item. Equal keys imply equal bytes, so an item may be resent at any time, and a receiver may
+ * combine chunks from different transmissions.
  *
- * @param kind what it is
- * @param runTag tag of the run's id
- * @param generation membership version under which it was sent
- * @param step step it belongs to
- * @param sender index of the sending member, {@link #NONE} if it is no member
- * @param bucket ordinal, or {@link #NONE}
- * @param nodeLevel level of the leaf tree's node, or {@link #NONE}
- * @param nodeIndex index of the leaf tree's node, or {@link #NONE}
- * @param leaf leaf, number of a request, or {@link #NONE}
+ * @param kind the payload type
+ * @param runTag the tag derived from the run ID
+ * @param generation the membership generation in which the item was sent
+ * @param step the training step
+ * @param sender the sender's member index, or {@link #NONE} if it is not a member
+ * @param bucket the bucket ordinal, or {@link #NONE}
+ * @param nodeLevel the level of the leaf tree node, or {@link #NONE}
+ * @param nodeIndex the index of the leaf tree node, or {@link #NONE}
+ * @param leaf the leaf, a request number, or {@link #NONE}
  */
 public record FrameKey(
         FrameKind kind,
@@ -33,7 +33,7 @@ public record FrameKey(
         return new FrameKey(FrameKind.BLOCK, runTag, generation, step, sender, NONE, NONE, NONE, leaf);
     }
 
-    /** The n-th request for blocks of this sender. */
+    /** Returns the key of a sender's numbered request for token blocks. */
     public static FrameKey credit(long runTag, long generation, long step, int sender, int request) {
         return new FrameKey(FrameKind.CREDIT, runTag, generation, step, sender, NONE, NONE, NONE, request);
     }
@@ -60,12 +60,12 @@ public record FrameKey(
         return ofBucket(FrameKind.PREPARED, runTag, generation, step, sender, NONE);
     }
 
-    /** The n-th request for missing items of this sender. */
+    /** Returns the key of a sender's numbered request for missing items. */
     public static FrameKey missing(long runTag, long generation, long step, int sender, int request) {
         return new FrameKey(FrameKind.MISSING, runTag, generation, step, sender, NONE, NONE, NONE, request);
     }
 
-    /** The same key without its sender. Two peers may send the same bulk item, which then has one place in memory. */
+    /** Returns this key without its sender. Two peers may send the same bulk item to the same destination buffer. */
     public FrameKey fromAnybody() {
         return new FrameKey(kind, runTag, generation, step, NONE, bucket, nodeLevel, nodeIndex, leaf);
     }

@@ -2,13 +2,13 @@ package org.steelworks.core.frame;
 
 import org.steelworks.core.frame.sbe.Kind;
 
-/** What a frame carries, and which fields of its {@link FrameKey} say which item it is. */
+/** The payload type of a frame. Each constant lists the {@link FrameKey} fields that identify its items. */
 public enum FrameKind {
     /** Tokens of one leaf, int32 little-endian. Key: leaf. */
     BLOCK(Kind.BLOCK, false),
     /** {@link CreditFrame}. Key: leaf = number of the request. */
     CREDIT(Kind.CREDIT, true, CreditFrame.LENGTH),
-    /** Root of a subtree of leaves for one bucket, fp32. Key: bucket, node. */
+    /** One bucket's gradient summed over a subtree of leaves, fp32. Key: bucket, node. */
     GRADIENT(Kind.GRADIENT, false),
     /** Reduced bucket, fp32. Key: bucket. */
     REDUCED(Kind.REDUCED, false),
@@ -37,7 +37,7 @@ public enum FrameKind {
         this.longest = longest;
     }
 
-    /** Small and waited for: overtakes bulk items of the same peer. */
+    /** Whether this is a small, latency-sensitive kind, sent ahead of bulk items to the same peer. */
     public boolean urgent() {
         return urgent;
     }
@@ -52,7 +52,7 @@ public enum FrameKind {
         return wire.value();
     }
 
-    /** Bytes that an item can have. Of bulk items the receiver knows the length. */
+    /** Returns the maximum item size in bytes. For bulk items, the receiver checks the exact size. */
     int longest() {
         return longest;
     }

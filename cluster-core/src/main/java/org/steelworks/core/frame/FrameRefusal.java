@@ -1,8 +1,8 @@
 package org.steelworks.core.frame;
 
-/** Why a frame was not taken. Every refusal is counted; none is an error of the receiver. */
+/** The reason a frame was rejected. Rejections are counted, and are not errors of the receiver. */
 public enum FrameRefusal {
-    /** It was taken. */
+    /** The frame was accepted. */
     NONE,
     /** Shorter than a header. */
     SHORT,
@@ -10,24 +10,24 @@ public enum FrameRefusal {
     FOREIGN,
     /** A frame of another version of the schema. */
     VERSION,
-    /** A kind or form this process does not know. */
+    /** An unknown kind or form. */
     KIND,
     /** Lengths and offset contradict one another or the frame. */
     BOUNDS,
     /** Not encrypted with the cluster's secret. */
     SEAL,
-    /** Bytes changed on the way. */
+    /** The frame was corrupted in transit. */
     CHECKSUM,
     /** A run this process does not take part in. */
     OTHER_RUN,
     /** A generation that has ended. */
     STALE,
-    /** Nobody wants the item: already complete, or not expected. */
+    /** The item is already complete, or was not expected. */
     UNWANTED,
-    /** Another total length than the item's first frame said. */
+    /** The total length differs from that in the item's first frame. */
     CONFLICT,
-    /** Too many holes in the item to keep track of; repair asks for it again. */
+    /** The item has too many gaps to track. It will be requested again. */
     SCATTERED,
-    /** The memory that a frame names is not there any more, or holds something else by now. */
+    /** The referenced shared memory has been freed or reused. */
     MOVED
 }

@@ -12,15 +12,15 @@ import org.steelworks.core.frame.sbe.MissingDecoder;
 import org.steelworks.core.frame.sbe.MissingEncoder;
 
 /**
- * Payload of {@link FrameKind#MISSING}: items that the sender of this frame has not received and wants again.
+ * The payload of {@link FrameKind#MISSING}: a request to resend items.
  *
- * @param items at most {@link #MAX_ITEMS}
+ * @param items the missing items, at most {@link #MAX_ITEMS}
  */
 public record MissingFrame(List<FrameKey> items) {
-    /** More are asked for in a second frame; a request should stay one chunk on every transport. */
+    /** The maximum number of items in one request. Further items need another request. */
     public static final int MAX_ITEMS = PayloadBytes.MAX_GROUP;
 
-    /** Bytes of the longest encoded one. */
+    /** The maximum encoded size in bytes. */
     static final int MAX_LENGTH = length(MAX_ITEMS);
 
     public MissingFrame {
@@ -35,7 +35,7 @@ public record MissingFrame(List<FrameKey> items) {
                 + items * MissingDecoder.ItemsDecoder.sbeBlockLength();
     }
 
-    /** A new buffer from position to limit. */
+    /** Encodes this payload into a new buffer, ready for reading. */
     public ByteBuffer encode() {
         ByteBuffer bytes = ByteBuffer.allocate(length(items.size()));
         MissingEncoder.ItemsEncoder item = new MissingEncoder()
@@ -56,7 +56,7 @@ public record MissingFrame(List<FrameKey> items) {
         return bytes;
     }
 
-    /** Reads from position to limit; empty if these are not the bytes of one. */
+    /** Decodes the buffer's remaining bytes. Returns empty if they are malformed. */
     public static Optional<MissingFrame> decode(ByteBuffer bytes) {
         PayloadBytes payload = PayloadBytes.of(bytes);
         int block = MessageHeaderDecoder.ENCODED_LENGTH + MissingDecoder.BLOCK_LENGTH;

@@ -3,7 +3,7 @@ package org.steelworks.core.frame;
 import java.nio.ByteBuffer;
 import org.agrona.DirectBuffer;
 
-/** An item of which some bytes may have arrived, and the memory it is put together in. One thread at a time. */
+/** A partly received item and its reassembly buffer. Not thread-safe. */
 public final class PartialItem {
     private final FrameKey key;
     private final int totalLength;
@@ -18,15 +18,15 @@ public final class PartialItem {
         this.base = memory.position();
     }
 
-    /** What a chunk did to the item. */
+    /** The result of adding a chunk. */
     public enum Progress {
-        /** It brought bytes, more are missing. */
+        /** The chunk added bytes, and more are missing. */
         PARTIAL,
-        /** It brought the last missing bytes. */
+        /** The chunk completed the item. */
         COMPLETE,
-        /** All its bytes were there: nothing was written. */
+        /** All its bytes had been received before. Nothing was written. */
         DUPLICATE,
-        /** Too many holes: nothing was written. */
+        /** The item has too many gaps to track. Nothing was written. */
         SCATTERED
     }
 
@@ -39,17 +39,16 @@ public final class PartialItem {
         return totalLength;
     }
 
-    /** The memory given for it; the item starts at its position. */
+    /** Returns the destination buffer. The item starts at its position. */
     public ByteBuffer memory() {
         return memory;
     }
 
-    /** Bytes that have arrived. */
     public long receivedBytes() {
         return received.bytes();
     }
 
-    /** Copies a chunk to where it belongs. */
+    /** Copies a chunk to its offset in the destination buffer. */
     public Progress accept(DirectBuffer source, int sourceOffset, long payloadOffset, int chunkLength) {
         if (chunkLength > 0 && received.contains(payloadOffset, payloadOffset + chunkLength)) {
             return Progress.DUPLICATE;

@@ -6,9 +6,9 @@ import org.steelworks.core.frame.sbe.DataFrameDecoder;
 import org.steelworks.core.frame.sbe.GroupSizeEncodingDecoder;
 import org.steelworks.core.frame.sbe.MessageHeaderDecoder;
 
-/** A structured payload before it is believed: every length is compared with the bytes there are. */
+/** Checks the lengths in an untrusted SBE payload against its actual size, before it is decoded. */
 final class PayloadBytes {
-    /** Entries a group can have: its count is a u16. */
+    /** The maximum number of entries in a repeating group, whose count is a u16. */
     static final int MAX_GROUP = GroupSizeEncodingDecoder.numInGroupMaxValue();
 
     private final UnsafeBuffer buffer;
@@ -28,7 +28,7 @@ final class PayloadBytes {
         return buffer;
     }
 
-    /** Whether a message of this template with a whole block begins here. */
+    /** Whether the payload starts with this template's header and a complete fixed-size block. */
     boolean announces(int schemaId, int templateId, int blockLength) {
         if (length < MessageHeaderDecoder.ENCODED_LENGTH + blockLength) {
             return false;
@@ -40,7 +40,10 @@ final class PayloadBytes {
                 && header.blockLength() == blockLength;
     }
 
-    /** Where a group of entries of {@code blockLength} bytes that begins at {@code at} ends; -1 if it does not fit. */
+    /**
+     * Returns the end offset of the group that starts at {@code at} and has entries of {@code blockLength} bytes, or -1
+     * if it is malformed.
+     */
     int groupEnd(int at, int blockLength) {
         int entries = at + GroupSizeEncodingDecoder.ENCODED_LENGTH;
         if (at < 0 || entries > length) {

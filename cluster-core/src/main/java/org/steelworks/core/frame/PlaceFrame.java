@@ -9,16 +9,16 @@ import org.steelworks.core.frame.sbe.PlaceDecoder;
 import org.steelworks.core.frame.sbe.PlaceEncoder;
 
 /**
- * Where the bytes of an item lie in memory that another process of the machine shares.
+ * The location of an item in the shared memory of another local process.
  *
- * @param pid process whose memory it is
- * @param start when that process started, in clock ticks since boot
- * @param file number of one of its files
- * @param offset first byte of the item in the file
- * @param edition what the file's edition is for as long as the item is there
+ * @param pid the owning process
+ * @param start that process's start time, in clock ticks since boot
+ * @param file the file's number within that process
+ * @param offset the item's byte offset in the file
+ * @param edition the file's version; the item is valid until it changes
  */
 public record PlaceFrame(long pid, long start, int file, long offset, long edition) {
-    /** Bytes of every encoded place. */
+    /** The encoded size in bytes. */
     public static final int LENGTH = MessageHeaderEncoder.ENCODED_LENGTH + PlaceEncoder.BLOCK_LENGTH;
 
     public PlaceFrame {
@@ -28,7 +28,7 @@ public record PlaceFrame(long pid, long start, int file, long offset, long editi
         }
     }
 
-    /** A new buffer from position to limit. */
+    /** Encodes this payload into a new buffer, ready for reading. */
     public ByteBuffer encode() {
         ByteBuffer bytes = ByteBuffer.allocate(LENGTH);
         new PlaceEncoder()
@@ -41,7 +41,7 @@ public record PlaceFrame(long pid, long start, int file, long offset, long editi
         return bytes;
     }
 
-    /** Reads from position to limit; empty if these are not the bytes of one. */
+    /** Decodes the buffer's remaining bytes. Returns empty if they are malformed. */
     public static Optional<PlaceFrame> decode(ByteBuffer bytes) {
         PayloadBytes payload = PayloadBytes.of(bytes);
         if (!payload.announces(PlaceDecoder.SCHEMA_ID, PlaceDecoder.TEMPLATE_ID, PlaceDecoder.BLOCK_LENGTH)

@@ -11,20 +11,20 @@ import org.steelworks.core.frame.sbe.PreparedDecoder;
 import org.steelworks.core.frame.sbe.PreparedEncoder;
 
 /**
- * Payload of {@link FrameKind#PREPARED}: the sender has the reduced gradient of every bucket it holds.
+ * The payload of {@link FrameKind#PREPARED}, sent when a worker has the reduced gradient of every bucket that it holds.
  *
- * @param buckets ordinals of the buckets it reports
- * @param sumsOfSquares of each bucket's reduced gradient, in fp64
- * @param digests two per bucket, high then low half of the reduced gradient's 128-bit digest
- * @param firstLeaf first leaf it computed
- * @param losses of its leaves, in order
- * @param targets of its leaves: how many targets count
- * @param finite whether loss and gradient of the leaf were finite, per leaf
- * @param weightsDigests two per bucket, as {@code digests}, of the weights before the step; empty where the step before
- *     has no digest of its weights
- * @param firstBatch first batch of validation it computed
- * @param validation losses of its batches; empty where the weights before the step were not validated
- * @param figures of its leaves, all of a leaf before those of the next; maybe empty
+ * @param buckets the ordinals of the reported buckets
+ * @param sumsOfSquares the sum of squares of each bucket's reduced gradient, in fp64
+ * @param digests the 128-bit digest of each bucket's reduced gradient, as two longs, high half first
+ * @param firstLeaf the sender's first leaf
+ * @param losses the loss of each of the sender's leaves, in order
+ * @param targets the number of target tokens in each leaf
+ * @param finite whether each leaf's loss and gradient were finite
+ * @param weightsDigests the digests of the weights before this step, laid out like {@code digests}; empty if the
+ *     previous step has no weights digest
+ * @param firstBatch the sender's first validation batch
+ * @param validation the loss of each validation batch; empty if the weights before this step were not validated
+ * @param figures the objective's extra metrics, concatenated leaf by leaf; may be empty
  */
 public record PreparedFrame(
         int[] buckets,
@@ -38,7 +38,7 @@ public record PreparedFrame(
         int firstBatch,
         double[] validation,
         double[] figures) {
-    /** Bytes of the longest encoded one. */
+    /** The maximum encoded size in bytes. */
     static final int MAX_LENGTH = length(
             PayloadBytes.MAX_GROUP,
             PayloadBytes.MAX_GROUP,
@@ -76,7 +76,7 @@ public record PreparedFrame(
                 + figures * PreparedDecoder.FiguresDecoder.sbeBlockLength();
     }
 
-    /** A new buffer from position to limit. */
+    /** Encodes this payload into a new buffer, ready for reading. */
     public ByteBuffer encode() {
         ByteBuffer bytes = ByteBuffer.allocate(
                 length(buckets.length, losses.length, weightsDigests.length / 2, validation.length, figures.length));
@@ -111,7 +111,7 @@ public record PreparedFrame(
         return bytes;
     }
 
-    /** Reads from position to limit; empty if these are not the bytes of one. */
+    /** Decodes the buffer's remaining bytes. Returns empty if they are malformed. */
     public static Optional<PreparedFrame> decode(ByteBuffer bytes) {
         PayloadBytes payload = PayloadBytes.of(bytes);
         if (!payload.announces(PreparedDecoder.SCHEMA_ID, PreparedDecoder.TEMPLATE_ID, PreparedDecoder.BLOCK_LENGTH)) {

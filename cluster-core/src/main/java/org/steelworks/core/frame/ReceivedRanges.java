@@ -3,8 +3,8 @@ package org.steelworks.core.frame;
 import java.util.Arrays;
 
 /**
- * Which bytes of an item have arrived, as disjoint ranges in order. Independent of where senders cut chunks, so parts
- * from different sendings and transports add up.
+ * Tracks the received bytes of an item as sorted, disjoint ranges. Chunk boundaries do not matter, so chunks from
+ * different transmissions and transports can be combined.
  */
 final class ReceivedRanges {
     /** Enough for every second chunk of the largest item over the smallest MTU. */
@@ -26,7 +26,7 @@ final class ReceivedRanges {
         return start == end || (at >= 0 && to[at] >= end);
     }
 
-    /** Adds {@code [start, end)}. @return false if there are too many ranges; nothing changed then */
+    /** Adds {@code [start, end)}. Returns false without any change if there are too many ranges. */
     boolean add(long start, long end) {
         if (start >= end) {
             return true;

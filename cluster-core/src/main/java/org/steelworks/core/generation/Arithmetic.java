@@ -19,7 +19,7 @@ public enum Arithmetic {
      * batch, and attention reads the KV cache in place. On a CPU, the CPU decoder generates for dense models.
      */
     V2,
-    /** SFT computes logits only for the tokens that it learns, in every model. */
+    /** SFT computes logits only for target tokens, in every model. */
     V3;
 
     /** The version of inference. New runs start with its {@link #forRun} equivalent. */
@@ -27,7 +27,10 @@ public enum Arithmetic {
 
     static final String ITEM = "arithmetic";
 
-    /** The version that a fingerprint names. One of a later release gives the newest, whose fingerprint will then differ. */
+    /**
+     * Returns the version recorded in a fingerprint. An unknown version from a later release maps to the newest, so the
+     * fingerprints will differ.
+     */
     public static Arithmetic of(Fingerprint fingerprint) {
         String named = fingerprint.items().getOrDefault(ITEM, V1.number());
         return Arrays.stream(values())
@@ -41,7 +44,7 @@ public enum Arithmetic {
         return since(V2);
     }
 
-    /** Whether DPO computes each pair in its own pass where the reference values are stored, as those were computed. */
+    /** Whether DPO with stored reference values uses one pass per pair, to match how those values were computed. */
     public boolean repeatsReferencePasses() {
         return since(V2);
     }
@@ -98,7 +101,7 @@ public enum Arithmetic {
         return compareTo(version) >= 0;
     }
 
-    /** Makes the items of a fingerprint name this version. */
+    /** Records this version in a fingerprint's items. */
     public void nameIn(Map<String, String> items) {
         if (this == V1) {
             items.remove(ITEM);

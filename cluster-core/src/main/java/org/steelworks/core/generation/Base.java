@@ -1,22 +1,23 @@
 package org.steelworks.core.generation;
 
 /**
- * The state a generation starts from.
+ * The state from which a generation starts.
  *
- * @param step T: the last decided step; the generation computes T + 1 next
+ * @param step the last decided step T; the generation computes T + 1 next
  * @param appliedSteps AdamW's step count after T
- * @param source where buckets come from that no member holds at T
- * @param checkpoint name of the checkpoint where {@code source} is CHECKPOINT, in the folder that each member knows; else empty
+ * @param source the source of buckets that no member holds at T
+ * @param checkpoint the checkpoint's name within each member's checkpoint folder; empty unless {@code source} is
+ *     CHECKPOINT
  */
 public record Base(long step, long appliedSteps, Source source, String checkpoint) {
-    /** Older builds say the whole path, which leads nowhere on other machines. */
+    /** Keeps only the checkpoint's name. Older builds send a full path, which is invalid on other machines. */
     public Base {
         checkpoint = checkpoint.substring(checkpoint.lastIndexOf('/') + 1);
     }
 
     /** Origins of state. */
     public enum Source {
-        /** Every bucket is at T at some member. */
+        /** The members' memory. Some member holds each bucket at step T. */
         MEMBERS,
         /** A published checkpoint of step T. */
         CHECKPOINT,

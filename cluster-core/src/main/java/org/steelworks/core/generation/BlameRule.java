@@ -9,21 +9,21 @@ import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
 
 /**
- * Whom to leave out after a step did not end in time. Whom all others miss is left out at once; else members that do not answer
- * Stop are, before this rule is asked.
+ * Decides which member to exclude after a step times out. A member whose frames reached no other member is excluded
+ * immediately. Otherwise, members that do not answer Stop are excluded before this rule is applied.
  *
- * @param excluded index of the member to leave out, or empty to try again with the same members
- * @param reason one sentence for the journal
+ * @param excluded the index of the member to exclude, or empty to retry with the same members
+ * @param reason the explanation for the journal
  */
 public record BlameRule(Optional<Integer> excluded, Reason reason) {
-    /** Rounds of repair a pair of members gets before one end of it is left out. */
+    /** The number of failed rounds before one end of a broken link is excluded. */
     public static final int REPAIR_ROUNDS = 2;
 
     /**
-     * What one member missed when its deadline passed.
+     * A member's report of a step timeout.
      *
-     * @param member index of the member that complains
-     * @param missing indices of members whose frames it lacks
+     * @param member the index of the reporting member
+     * @param missing the indices of the members whose frames did not arrive
      */
     public record Complaint(int member, List<Integer> missing) {
         public Complaint {
@@ -32,9 +32,9 @@ public record BlameRule(Optional<Integer> excluded, Reason reason) {
     }
 
     /**
-     * @param members number of members
-     * @param complaints of this generation
-     * @param failedRounds generations in a row that ended in complaints at the same step
+     * @param members the number of members
+     * @param complaints this generation's timeout reports
+     * @param failedRounds the number of consecutive generations that timed out at the same step
      */
     public static BlameRule decide(int members, List<Complaint> complaints, int failedRounds) {
         Optional<Integer> silent = missedByAll(members, complaints);
@@ -52,7 +52,10 @@ public record BlameRule(Optional<Integer> excluded, Reason reason) {
         return new BlameRule(Optional.empty(), ReasonCode.NOBODY_BLAMED.of());
     }
 
-    /** The one of more than two members whose frames all others lack: what else is said changes nothing of that. */
+    /**
+     * Returns a member that all others report as missing, if there are more than two members. Further reports cannot
+     * clear that member.
+     */
     public static Optional<Integer> missedByAll(int members, Collection<Complaint> complaints) {
         return members <= 2
                 ? Optional.empty()

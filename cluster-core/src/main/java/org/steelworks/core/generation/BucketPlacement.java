@@ -10,9 +10,10 @@ import java.util.TreeSet;
 import java.util.stream.IntStream;
 
 /**
- * Where the copies of each bucket belong. In order of priority: on as many machines as possible, in even shares, and where they are now.
+ * Assigns the replicas of each bucket to members. The goals, in order, are to spread them over as many machines as
+ * possible, to balance the load, and to avoid transfers.
  *
- * <p>Whether a copy moves depends on the placement alone. A placement that the same members have reached therefore stays as it is.
+ * <p>Rebalancing depends only on the placement, so a completed placement is stable while the members stay the same.
  */
 final class BucketPlacement {
     /** No copy moves between two members whose shares are within this factor. */
@@ -77,7 +78,7 @@ final class BucketPlacement {
                 has.get(member).get(bucket) && previous.get(member).get(bucket));
         fill((member, bucket) -> has.get(member).get(bucket));
         fill((member, bucket) -> true);
-        // ends, because each move lowers the sum of the squared loads
+        // This terminates, because each move lowers the sum of the squared loads.
         boolean moved = true;
         while (moved) {
             moved = relieveFullest();
@@ -88,7 +89,7 @@ final class BucketPlacement {
         boolean include(int member, int bucket);
     }
 
-    /** Gives missing copies to the emptiest candidates. */
+    /** Assigns missing replicas to the least loaded candidates. */
     private void fill(Candidates candidates) {
         for (int bucket = 0; bucket < order.length; bucket++) {
             if (copies[bucket] == wanted) {
@@ -109,7 +110,10 @@ final class BucketPlacement {
         return copiesByMachine[bucket][machines.of(member)] == 0 || doublesLeft[bucket] > 0;
     }
 
-    /** Moves copies, always from the fullest member that has not yet failed to give one away. Returns whether any moved. */
+    /**
+     * Repeatedly moves a replica from the most loaded member, skipping members for which a move has failed. Returns
+     * whether any moved.
+     */
     private boolean relieveFullest() {
         BitSet stuck = new BitSet();
         boolean moved = false;
@@ -139,7 +143,10 @@ final class BucketPlacement {
         return false;
     }
 
-    /** A bucket to move, or -1. Prefers one that adds no transfer: the receiver has it, or the giver would have to receive it. */
+    /**
+     * Returns a bucket to move, or -1. Prefers a move that adds no transfer, because the target already has the bucket
+     * or the source does not have it yet.
+     */
     private int cheapestMove(int from, int to) {
         BitSet free = (BitSet) placed.get(from).clone();
         BitSet costly = (BitSet) has.get(from).clone();

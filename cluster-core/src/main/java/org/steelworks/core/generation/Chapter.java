@@ -1,13 +1,13 @@
 package org.steelworks.core.generation;
 
 /**
- * A part of a run within which its bits are exact: all its steps come from workers of one fingerprint. A run has one
- * chapter until it goes on with workers that compute other bits.
+ * A segment of a run whose steps were all computed with one fingerprint, and are therefore bit-exact. A new chapter
+ * begins when the run resumes with a different fingerprint.
  *
- * @param number from 1
- * @param step last step before it, whose state it begins with; 0 for the run's start
- * @param fingerprint of its workers, or null where that is not known yet
- * @param differs what differs from the chapter before it, a sentence; empty for the first
+ * @param number the chapter number, from 1
+ * @param step the last step before the chapter; 0 at the start of the run
+ * @param fingerprint the workers' fingerprint, or null if not yet known
+ * @param differs a description of the changes since the previous chapter; empty for the first
  */
 public record Chapter(long number, long step, Fingerprint fingerprint, String differs) {
     public Chapter {
@@ -21,7 +21,7 @@ public record Chapter(long number, long step, Fingerprint fingerprint, String di
         return new Chapter(1, 0, fingerprint, "");
     }
 
-    /** The one after this, for workers of another fingerprint. */
+    /** Returns the next chapter, which starts after step {@code opening} with a different fingerprint. */
     public Chapter next(long opening, Fingerprint other) {
         String what = fingerprint == null
                 ? "the fingerprint before it is not known"

@@ -1,11 +1,11 @@
 package org.steelworks.core.generation;
 
 /**
- * Where the newest changes of a run's data come in. Steps up to {@code step} do not know them; a later step was
- * computed from the right samples only if a generation of at least this number computed it.
+ * The point at which the latest change to a run's data takes effect. A step after {@code step} used the right samples
+ * only if it was computed in {@code generation} or later.
  *
- * @param step last step that the data as they were before decide alone; 0 where nothing was changed
- * @param generation number of the first generation that is fed with them
+ * @param step the last step that uses only the old data; 0 if the data never changed
+ * @param generation the first generation that uses the new data
  */
 public record DataPlace(long step, long generation) {
     /** Nothing was changed. */
@@ -19,8 +19,8 @@ public record DataPlace(long step, long generation) {
     }
 
     /**
-     * Whether a member's state comes of samples that the run has no more: a step behind {@link #step} that an earlier
-     * generation decided without anybody hearing of it.
+     * Whether a member's state was trained on superseded data. This happens if an earlier generation decided a step
+     * after {@link #step} that was never reported.
      */
     public boolean outdates(StopReport report) {
         return report.decided() > step && report.enteredIn() < generation;

@@ -4,22 +4,21 @@ import java.util.List;
 import org.steelworks.core.digest.Digest128;
 
 /**
- * The outcome of one step: the same at every member, because each computes it from the same Prepared frames.
+ * The outcome of one step. It is identical on all members, because each computes it from the same Prepared frames.
  *
- * @param step from 1
- * @param apply whether the weights change; false where the recipe skips a step that is not finite
+ * @param step the step number, from 1
+ * @param apply whether to update the weights; false if the recipe skips a non-finite step
  * @param appliedSteps AdamW's step count after this step
- * @param loss mean over the step's leaves, or over its targets where the recipe normalises per token; added in leaf order
- * @param gradNorm Euclidean norm of the gradient of {@code loss} before clipping
- * @param gradientScale factor on the reduced gradient: clipping, and leaves to targets where the loss is a mean over
- *     targets
- * @param learningRate rate of this step
- * @param gradientDigest over the bucket digests of the reduced gradient, in bucket order
- * @param weightsDigest over the bucket digests of the weights after the step, or null where this step has none
- * @param validationLoss mean loss of the weights after the step on the validation sets, or null where they were not
- *     validated
- * @param validationLossBefore the same of the weights before the step; the first step alone has it, where the run validates
- * @param figures sums over the step for people, as the run's objective has them; empty for plain text
+ * @param loss the mean over leaves, or over target tokens if the recipe normalises per token; summed in leaf order
+ * @param gradNorm the L2 norm of the gradient of {@code loss}, before clipping
+ * @param gradientScale the factor applied to the reduced gradient, for clipping and any per-token normalisation
+ * @param learningRate this step's learning rate
+ * @param gradientDigest the bucket digests of the reduced gradient, combined in bucket order
+ * @param weightsDigest the combined bucket digests of the weights after the step, or null if not computed
+ * @param validationLoss the mean validation loss after the step, or null if not computed
+ * @param validationLossBefore the mean validation loss before the step; set only for the first step of a run that
+ *     validates
+ * @param figures the objective's extra metrics for display, summed over the step; empty for pretraining
  */
 public record Decision(
         long step,
@@ -35,26 +34,29 @@ public record Decision(
         Double validationLossBefore,
         List<Double> figures) {
     public Decision {
-        // journals from before there were figures have none
+        // Older journals lack this field.
         figures = figures == null ? List.of() : List.copyOf(figures);
     }
 
-    /** Of two members' words on one step the one of the member that has decided the step after it, if one has. */
+    /**
+     * Returns the more complete of two reports of one step. Only a member that has decided the next step has the
+     * weights digest and validation loss.
+     */
     public static Decision fuller(Decision a, Decision b) {
         return a.weightsDigest != null || a.validationLoss != null ? a : b;
     }
 
-    /** The same decision with the digest of the weights it led to. */
+    /** Returns a copy with the digest of the updated weights. */
     public Decision withWeightsDigest(Digest128 digest) {
         return with(digest, validationLoss, validationLossBefore);
     }
 
-    /** The same decision with what the weights it led to were found to be worth. */
+    /** Returns a copy with the validation loss after the step. */
     public Decision withValidationLoss(Double mean) {
         return with(weightsDigest, mean, validationLossBefore);
     }
 
-    /** The same decision with what the weights before it were found to be worth. */
+    /** Returns a copy with the validation loss before the step. */
     public Decision withValidationLossBefore(Double mean) {
         return with(weightsDigest, validationLoss, mean);
     }

@@ -13,23 +13,25 @@ import org.steelworks.core.leaf.LeafRange;
 import org.steelworks.core.leaf.LeafTree;
 
 /**
- * Which way the subtree roots, the reduced gradient and the weights of a bucket go, so that what several members of a machine have to say or to hear
- * crosses the network once. On each machine one member is the bucket's <em>relay</em>: it adds up roots of its machine that are
- * siblings in the leaf tree before they leave, and hands on the reduced gradients and weights that come in. The additions are those of the tree, so they
- * give the same bits wherever they are made.
+ * Plans the hierarchical exchange of each bucket's partial gradient sums (subtree roots), reduced gradient and weights,
+ * so that data crosses the network once per machine.
+ *
+ * <p>One member per machine is the bucket's <em>relay</em>. It sums local roots that are siblings in the leaf tree
+ * before sending them, and forwards incoming reduced gradients and weights. All additions follow the tree, so the
+ * result is bit-identical wherever they run.
  */
 public final class ExchangePlan {
     /**
-     * A subtree root that travels.
+     * A subtree's partial gradient sum.
      *
      * @param from the member that has it
      */
     public record Root(LeafTree.Node node, int from) {}
 
-    /** A subtree root that a relay makes of roots of its machine's members. */
+    /** A subtree root that a relay computes from the roots of local members. */
     public record Sum(LeafTree.Node node, List<Root> parts) {}
 
-    /** The leaves of a machine: as its members have them, and as few subtrees as they make together. */
+    /** One machine's leaves, both as its members' roots and merged into the fewest subtrees. */
     private record Share(List<Root> roots, List<Sum> together) {
         static Share of(Generation generation, LeafTree tree, int[] members) {
             List<Root> roots = new ArrayList<>();
@@ -88,7 +90,7 @@ public final class ExchangePlan {
         }
     }
 
-    /** What members with these leaves have. */
+    /** Returns the subtree roots of all members, given their leaf ranges. */
     public static List<Root> roots(LeafTree tree, List<LeafRange> ranges) {
         List<Root> roots = new ArrayList<>();
         for (int member = 0; member < ranges.size(); member++) {
@@ -98,7 +100,9 @@ public final class ExchangePlan {
         return roots;
     }
 
-    /** The member that stands for a machine where a bucket is concerned: one that holds it, else each in turn. */
+    /**
+     * Returns a machine's relay for a bucket: a local holder if there is one, otherwise a member chosen round-robin.
+     */
     int relay(int machine, int bucket) {
         return relays.computeIfAbsent(bucket, this::relays)[machine];
     }
@@ -116,7 +120,10 @@ public final class ExchangePlan {
         return relays;
     }
 
-    /** Who gets a root of a bucket that this member has: the bucket's primary, or its own machine's relay, maybe itself. */
+    /**
+     * Returns the destination of a member's root: the bucket's primary, or the local relay, which may be the member
+     * itself.
+     */
     public int receiver(int member, int bucket, LeafTree.Node node) {
         int primary = generation.primary(bucket);
         int machine = machines.of(member);
@@ -124,7 +131,7 @@ public final class ExchangePlan {
         return leaves ? primary : relay(machine, bucket);
     }
 
-    /** All that the primary of a bucket adds up, its own roots too; together they cover every leaf once. */
+    /** Returns the roots that a bucket's primary sums, including its own. Together they cover every leaf once. */
     public List<Root> gathered(int bucket) {
         return gathered.computeIfAbsent(bucket, this::gather);
     }
@@ -142,7 +149,7 @@ public final class ExchangePlan {
         return List.copyOf(roots);
     }
 
-    /** What a member adds up for its machine before it leaves for the bucket's primary. */
+    /** Returns the sums that a member computes as a relay and sends to the bucket's primary. */
     public List<Sum> sums(int member, int bucket) {
         int machine = machines.of(member);
         if (machine == machines.of(generation.primary(bucket)) || relay(machine, bucket) != member) {
@@ -153,23 +160,26 @@ public final class ExchangePlan {
                 .toList();
     }
 
-    /** Who sends a member the weights of a bucket that it does not hold, or the reduced gradient of one that it holds. */
+    /**
+     * Returns the sender of a bucket to this member. A holder receives the reduced gradient, and other members receive
+     * the weights.
+     */
     public int comesFrom(int member, int bucket) {
         int relay = relay(machines.of(member), bucket);
         return relay == member ? generation.primary(bucket) : relay;
     }
 
-    /** Whom a member sends the reduced gradient of a bucket once it has it. */
+    /** Returns the members to which a member sends a bucket's reduced gradient. */
     public List<Integer> reducedTo(int member, int bucket) {
         return to(member, bucket, true);
     }
 
-    /** Whom a member sends the weights of a bucket once it has them. */
+    /** Returns the members to which a member sends a bucket's weights. */
     public List<Integer> weightsTo(int member, int bucket) {
         return to(member, bucket, false);
     }
 
-    /** @param holders whether it is for those that hold the bucket, or for the others */
+    /** @param holders true to select the bucket's holders, false to select the other members */
     private List<Integer> to(int member, int bucket, boolean holders) {
         List<Integer> receivers = new ArrayList<>();
         int machine = machines.of(member);

@@ -10,8 +10,8 @@ import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
 
 /**
- * What the bits of a run depend on besides recipe and data: library build, device kind, threads, kernels, precision,
- * micro-batch shape. Workers of one run have equal fingerprints.
+ * Everything besides recipe and data that affects a run's exact results: library build, device type, threads, kernels,
+ * precision and micro-batch shape. All workers of a run have equal fingerprints.
  *
  * @param items names and values, sorted by name
  */
@@ -20,26 +20,26 @@ public record Fingerprint(Map<String, String> items) {
         items = java.util.Collections.unmodifiableMap(new TreeMap<>(items));
     }
 
-    /** One sentence naming the first item that differs, or nothing where all are equal. */
+    /** Describes the first item that differs, or returns empty if all are equal. */
     public Optional<String> difference(Fingerprint other) {
         return mismatch(other).map(Reason::english);
     }
 
-    /** The same as a reason. */
+    /** Like {@link #difference}, but returns a structured reason. */
     public Optional<Reason> mismatch(Fingerprint other) {
         return differing(other)
                 .findFirst()
                 .map(name -> ReasonCode.FINGERPRINT_DIFFERS.of(name, other.item(name), item(name)));
     }
 
-    /** Every item that another fingerprint has otherwise, in words such as {@code threads was 1, now 2}. */
+    /** Describes every item that differs, such as {@code threads was 1, now 2}. */
     public List<String> changes(Fingerprint other) {
         return differing(other)
                 .map(name -> name + " was " + said(item(name)) + ", now " + said(other.item(name)))
                 .toList();
     }
 
-    /** The same machine with another arithmetic, provided that no other item depends on it. */
+    /** Returns a copy with another arithmetic version. Valid only if no other item depends on that version. */
     public Fingerprint with(Arithmetic arithmetic) {
         Map<String, String> changed = new TreeMap<>(items);
         arithmetic.nameIn(changed);

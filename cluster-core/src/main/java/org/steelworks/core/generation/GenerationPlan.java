@@ -4,22 +4,24 @@ import java.util.BitSet;
 import java.util.List;
 
 /**
- * Everything a member must know to enter a generation. Whatever changes a run's future travels only in here.
+ * Everything a member needs to enter a generation. All changes to the course of a run are delivered in this plan.
  *
- * @param generation members, ranges, holders
- * @param base the state it starts from
- * @param decision the decision of {@code base.step()} for members one step behind, or null
- * @param decidedIn number of the generation that made that decision; who prepared it in another one copies instead
- * @param sources per bucket a member (index) that has it at the base, or -1 where it comes from the base's source
+ * @param generation the members, leaf ranges and holders
+ * @param base the starting state
+ * @param decision the decision of {@code base.step()} for members that lag by one step, or null
+ * @param decidedIn the generation that made that decision; a member that prepared the step in another generation must
+ *     copy the state instead
+ * @param sources for each bucket, the index of a member that has it at the base, or -1 to load it from the base's
+ *     source
  * @param lastStep the step after which the run ends or stops
- * @param snapshotBase whether the base itself is to be saved as a checkpoint
- * @param skipStep the step whose update is skipped because it is not finite, or -1
- * @param recordedThrough last step that ledger and metrics already have
- * @param data where the newest changes of the data come in: state that they outdate is given up; absent in the journal of a run
- *     that began before there were any
- * @param savesSince the oldest generation whose checkpoint parts still count; 0 in older journals, which means this generation
- * @param validation what happens to the validation of the base; null in older journals, which means {@code AS_DUE}
- * @param reason why the generation was formed, one sentence
+ * @param snapshotBase whether to save the base as a checkpoint
+ * @param skipStep the step whose non-finite update is skipped, or -1
+ * @param recordedThrough the last step already written to the ledger and metrics
+ * @param data the point of the latest data change; state that it outdates is discarded. Absent in older journals
+ * @param savesSince the oldest generation whose checkpoint parts are still valid; 0 in older journals, which means this
+ *     generation
+ * @param validation whether to validate the base; null in older journals, which means {@code AS_DUE}
+ * @param reason why the generation was formed
  */
 public record GenerationPlan(
         Generation generation,
@@ -35,13 +37,13 @@ public record GenerationPlan(
         long savesSince,
         BaseValidation validation,
         String reason) {
-    /** What members do about the validation of the weights that they start from. */
+    /** Whether members run validation on the base weights. */
     public enum BaseValidation {
-        /** They validate if the recipe asks for it and the step is not recorded yet. */
+        /** Validate if the recipe schedules it and the step is not recorded yet. */
         AS_DUE,
-        /** The run is stopping. They report what they know and compute nothing. */
+        /** The run is stopping. Report existing results and compute nothing. */
         SKIP,
-        /** The step was recorded without its validation. They validate now. */
+        /** The step was recorded without its validation. Validate now. */
         MAKE_UP
     }
 
@@ -52,9 +54,10 @@ public record GenerationPlan(
     }
 
     /**
-     * Where members copy each bucket from: its primary, or else the first that has it.
+     * Chooses the member to copy each bucket from: the primary if it has the bucket, otherwise the first member that
+     * does.
      *
-     * @param has per member the buckets it has at the base
+     * @param has the buckets that each member has at the base
      */
     public static int[] sources(Base base, Generation generation, List<BitSet> has) {
         int[] sources = new int[generation.buckets()];

@@ -18,17 +18,17 @@ import java.util.stream.IntStream;
  */
 public record HolderPlan(List<int[]> holders, List<BitSet> placement) {
 
-    /** A plan that knows no earlier placement. */
+    /** Creates a plan without a previous placement. */
     public static HolderPlan of(int[] elements, Machines machines, int replicas, List<BitSet> has) {
         return of(elements, machines, replicas, has, Collections.nCopies(has.size(), new BitSet()));
     }
 
     /**
-     * @param elements size of each bucket
-     * @param machines where the members are
-     * @param replicas wanted holders; cut at the number of members
-     * @param has per member the buckets it has at the base, so that it need not copy them
-     * @param previous per member its {@link #placement} in the previous plan; decides which of too many copies stay
+     * @param elements the size of each bucket
+     * @param machines the machine of each member
+     * @param replicas the desired holders per bucket, capped at the number of members
+     * @param has the buckets that each member already has at the base
+     * @param previous each member's {@link #placement} in the previous plan, which decides which surplus copies stay
      */
     public static HolderPlan of(
             int[] elements, Machines machines, int replicas, List<BitSet> has, List<BitSet> previous) {
@@ -70,7 +70,10 @@ public record HolderPlan(List<int[]> holders, List<BitSet> placement) {
                 .toList();
     }
 
-    /** The copies that are in place, then others until there are enough machines, then others until there are enough copies. */
+    /**
+     * Chooses the existing copies to keep: first those in the target placement, then more to cover enough machines,
+     * then more to reach the replica count.
+     */
     private static List<Integer> copiesToKeep(
             int bucket, List<Integer> present, List<BitSet> placement, Machines machines, int replicas) {
         BitSet kept = new BitSet();
@@ -91,7 +94,10 @@ public record HolderPlan(List<int[]> holders, List<BitSet> placement) {
         return kept.stream().boxed().toList();
     }
 
-    /** Shares out the sums evenly. The same candidates give the same primaries, so a checkpoint can outlive its generation. */
+    /**
+     * Balances the reduction work across primaries. The choice is deterministic, so a checkpoint in progress can
+     * outlive its generation.
+     */
     private static int[] primaries(int[] elements, List<List<Integer>> candidates, int members) {
         List<Integer> largestFirst = IntStream.range(0, elements.length)
                 .boxed()

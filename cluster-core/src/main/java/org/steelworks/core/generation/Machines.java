@@ -7,8 +7,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Which members of a generation share a machine. Workers of one node read one another's memory; what goes to another node
- * crosses the network.
+ * Groups the members of a generation by machine. Workers on one machine share memory, and all other traffic crosses the
+ * network.
  */
 public final class Machines {
     private final int[] machineOf;
@@ -40,7 +40,7 @@ public final class Machines {
         return new Machines(machineOf.clone(), members);
     }
 
-    /** Members shared out over so many machines as evenly as can be, one machine's behind the other's. */
+    /** Distributes the members over the machines in contiguous groups of nearly equal size. */
     public static Machines even(int machines, int members) {
         int[] machineOf = new int[members];
         Arrays.setAll(machineOf, member -> (int) ((long) member * machines / members));
@@ -61,7 +61,7 @@ public final class Machines {
         return machineOf[member];
     }
 
-    /** Members of a machine, ascending; not to be changed. */
+    /** Returns a machine's members in ascending order. Do not modify the array. */
     public int[] members(int machine) {
         return members.get(machine);
     }

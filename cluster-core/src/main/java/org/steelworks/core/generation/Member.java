@@ -3,10 +3,10 @@ package org.steelworks.core.generation;
 import org.steelworks.core.id.WorkerId;
 
 /**
- * One life of a worker in a run.
+ * One worker process in a run.
  *
  * @param worker the device slot
- * @param incarnation grows with every start of the slot's process, so that an old life is never taken for a new one
+ * @param incarnation increases with each start of the slot's process, to distinguish it from earlier processes
  */
 public record Member(WorkerId worker, long incarnation) implements Comparable<Member> {
     @Override

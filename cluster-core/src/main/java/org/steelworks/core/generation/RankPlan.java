@@ -10,23 +10,25 @@ import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
 
 /**
- * Which member computes which leaves. Leaves are cut for machines first and then for the members of each, so that a machine's leaves
- * make few subtrees and little leaves it. A range costs its leaves (time) and its subtree roots (bytes to send): the plan
- * minimises the largest range plus half the number of roots, so 64 leaves for three members become 20, 22 and 22 with
- * nine roots rather than 21, 21 and 22 with eleven. Of several machines the roots between them count.
+ * Assigns leaves to members. Leaves are split among machines first and then within each machine, so that few subtree
+ * roots cross the network.
  *
- * @param ranges one per member, in leaf order
- * @param reason one sentence for the journal
+ * <p>Leaves cost compute time, and roots cost traffic. The plan minimises the largest range plus half the number of
+ * roots. For example, three members split 64 leaves as 20, 22 and 22 with nine roots, instead of 21, 21 and 22 with
+ * eleven. With several machines, only the roots sent between machines count.
+ *
+ * @param ranges one range per member, in leaf order
+ * @param reason the explanation for the journal
  */
 public record RankPlan(List<LeafRange> ranges, Reason reason) {
     private static final double ROOT_COST = 0.5;
 
-    /** Members of one machine; beyond the number of leaves they would get nothing: {@code 1 <= members <= leaves}. */
+    /** Plans for a single machine. Every member needs a leaf, so {@code 1 <= members <= leaves}. */
     public static RankPlan of(int leaves, int members) {
         return of(leaves, new int[] {members});
     }
 
-    /** @param machines the members lie machine by machine */
+    /** @param machines the grouping, in which each machine's members must be contiguous */
     public static RankPlan of(int leaves, Machines machines) {
         int[] sizes = new int[machines.count()];
         for (int member = 0; member < machines.allMembers(); member++) {
@@ -45,7 +47,7 @@ public record RankPlan(List<LeafRange> ranges, Reason reason) {
         int smallest = (leaves + members - 1) / members;
         RankPlan best = null;
         double least = Double.MAX_VALUE;
-        // every part has a root at least: beyond that no larger range can be worth it
+        // Every part has at least one root. This lower bound on the cost ends the search.
         int parts = sizes.length == 1 ? members : sizes.length;
         for (int largest = smallest; largest <= leaves && largest + ROOT_COST * parts < least; largest++) {
             Cuts between = Cuts.of(tree, new LeafRange(0, leaves), sizes, largest);
@@ -82,9 +84,9 @@ public record RankPlan(List<LeafRange> ranges, Reason reason) {
     /** The cuts of a range with the fewest roots, by dynamic programming over (parts left, leaf). */
     private record Cuts(List<LeafRange> ranges, int roots) {
         /**
-         * @param whole has from 1 to {@code largest} leaves for each member
-         * @param sizes members of each part
-         * @param largest most leaves of a member
+         * @param whole the range to split, with 1 to {@code largest} leaves per member
+         * @param sizes the number of members in each part
+         * @param largest the maximum number of leaves per member
          */
         static Cuts of(LeafTree tree, LeafRange whole, int[] sizes, int largest) {
             int leaves = whole.size();
@@ -101,7 +103,7 @@ public record RankPlan(List<LeafRange> ranges, Reason reason) {
                 before -= members;
                 int rest = behind;
                 behind += members;
-                // only cuts that leave the members on both sides enough leaves, and not too many
+                // Consider only cuts that leave a feasible number of leaves on both sides.
                 int first = Math.max(before, leaves - behind * largest);
                 int last = Math.min(before * largest, leaves - behind);
                 for (int from = first; from <= last; from++) {

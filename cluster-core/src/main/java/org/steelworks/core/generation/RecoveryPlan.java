@@ -8,15 +8,16 @@ import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
 
 /**
- * From the answers to Stop: which step the next generation starts from and who can serve which bucket.
+ * Uses the members' stop reports to choose the step from which the next generation starts, and the members that can
+ * supply each bucket.
  *
- * @param step T, the highest decided step of which every bucket has a holder; -1 where nobody has state or some bucket has no holder left, so that the
- *     run must start from a checkpoint or from the beginning
+ * @param step T, the highest decided step at which every bucket has a holder; -1 if there is none, so the run must
+ *     restart from a checkpoint or from the beginning
  * @param appliedSteps AdamW's step count after T
- * @param decision the decision of T if any report has it, else null
- * @param decidedIn number of the generation that made that decision
- * @param has per report the buckets that member has at T, once it applied T's decision where it is one behind
- * @param reason one sentence for the journal
+ * @param decision the decision of T, or null if unknown
+ * @param decidedIn the generation that made that decision
+ * @param has the buckets that each member has at T, including those for which it only needs to apply T's decision
+ * @param reason the explanation for the journal
  */
 public record RecoveryPlan(
         long step, long appliedSteps, Decision decision, long decidedIn, List<BitSet> has, Reason reason) {
@@ -46,9 +47,9 @@ public record RecoveryPlan(
     }
 
     /**
-     * A step that is decided but not stable may be known to a member that the others went on without: then its buckets
-     * are not all there, and the step that the others have is as good, for what follows is computed again to the same
-     * bits.
+     * Tries to recover at one step. A step that is decided but not stable may exist only on a member that was excluded,
+     * so some buckets may be missing. An earlier step is then just as good, because later steps are recomputed bit for
+     * bit.
      */
     private static RecoveryPlan at(long step, List<StopReport> reports, Decision known, long knownIn, int buckets) {
         Decision decision = known != null && known.step() == step ? known : null;
@@ -83,7 +84,7 @@ public record RecoveryPlan(
         return new RecoveryPlan(step, applied, decision, decidedIn, List.copyOf(has), ReasonCode.LAST_DECIDED.of(step));
     }
 
-    /** Members of the next generation that are to hold a bucket which others have and they have not. */
+    /** Returns the members of the next generation that must copy a bucket from another member. */
     public List<Member> lacking(Generation next) {
         BitSet there = new BitSet();
         has.forEach(there::or);

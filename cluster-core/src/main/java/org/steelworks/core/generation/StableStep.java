@@ -3,23 +3,23 @@ package org.steelworks.core.generation;
 import org.steelworks.core.digest.Digest128;
 
 /**
- * A step that can never be lost any more.
+ * A step that can no longer be lost, with its timing on the reporting member.
  *
- * @param decision its outcome, the same at every member
- * @param durationNs what it took at the member that tells of it, from the decision before it, or from the moment all
- *     was there to begin it, to its own; {@link #UNKNOWN} where that member did not compute it
- * @param blocksWaitNs how long that member could have begun to compute and had no blocks; 0 where it never had to wait
+ * @param decision the outcome, identical on all members
+ * @param durationNs the time until this decision, measured from the previous decision or from when the step could
+ *     begin; {@link #UNKNOWN} if the member did not compute the step
+ * @param blocksWaitNs the time the member spent waiting for token blocks, or 0
  */
 public record StableStep(Decision decision, long durationNs, long blocksWaitNs) {
-    /** Nobody that is left knows how long the step took. */
+    /** The duration of a step that no surviving member measured. */
     public static final long UNKNOWN = -1;
 
-    /** A step that nobody that is left has measured. */
+    /** Creates a step without timing. */
     public static StableStep unmeasured(Decision decision) {
         return new StableStep(decision, UNKNOWN, 0);
     }
 
-    /** What was measured, of this decision. */
+    /** Returns a copy with the same timing and an updated decision. */
     public StableStep of(Decision same) {
         return new StableStep(same, durationNs, blocksWaitNs);
     }
@@ -28,22 +28,21 @@ public record StableStep(Decision decision, long durationNs, long blocksWaitNs) 
         return decision.step();
     }
 
-    /** The same step with the digest of the weights it led to. */
+    /** Returns a copy with the digest of the updated weights. */
     public StableStep withWeightsDigest(Digest128 digest) {
         return of(decision.withWeightsDigest(digest));
     }
 
-    /** The same step with the validation loss of the weights it led to. */
+    /** Returns a copy with the validation loss after the step. */
     public StableStep withValidationLoss(Double mean) {
         return of(decision.withValidationLoss(mean));
     }
 
-    /** Seconds of {@link #blocksWaitNs}. */
     public double blocksWaitSeconds() {
         return blocksWaitNs / 1e9;
     }
 
-    /** Seconds it took; NaN where that is not known. */
+    /** Returns the duration in seconds, or NaN if unknown. */
     public double seconds() {
         return durationNs < 0 ? Double.NaN : durationNs / 1e9;
     }

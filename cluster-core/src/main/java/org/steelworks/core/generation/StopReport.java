@@ -4,21 +4,21 @@ import java.util.BitSet;
 import java.util.List;
 
 /**
- * What a worker answers to Stop: all that the next generation depends on. After answering it decides nothing in the
- * stopped generation or an older one.
+ * A worker's reply to Stop, with everything needed to plan the next generation. After replying, the worker decides no
+ * more steps in the stopped generation or an older one.
  *
- * @param decided last decided step; its update is applied or being applied. -1 where the worker has no state
+ * @param decided the last decided step, whose update is applied or in progress; -1 if the worker has no state
  * @param appliedSteps AdamW's step count after {@code decided}
- * @param decidedIn number of the generation whose members decided {@code decided}, 0 where it came from a base without
- * @param prepared {@code decided + 1} where the worker holds the reduced gradient of that step for all its buckets
- *     and said so to its peers, else {@code decided}
- * @param preparedIn number of the generation of that Prepared: its gradient is good for a decision of the same
- *     generation only, since a device that computes wrongly may have been left out afterwards
- * @param held buckets whose master state is at {@code decided}
- * @param weights buckets whose compute weights are at {@code decided}
- * @param enteredIn number of the newest generation whose base the worker took: the generation of all its state
- * @param decision the decision of {@code decided}, or null where the worker took it from a base
- * @param unrecorded decisions of stable or decided steps not yet acknowledged as recorded, in order
+ * @param decidedIn the generation that decided that step; 0 if the state came from a base without a decision
+ * @param prepared {@code decided + 1} if the worker has that step's reduced gradient for all its buckets and has sent
+ *     Prepared, otherwise {@code decided}
+ * @param preparedIn the generation of that Prepared. The gradient is valid only for a decision of the same generation,
+ *     since a faulty device may have been excluded afterwards
+ * @param held the buckets whose master state is at {@code decided}
+ * @param weights the buckets whose compute weights are at {@code decided}
+ * @param enteredIn the newest generation whose base the worker adopted, to which all its state belongs
+ * @param decision the decision of {@code decided}, or null if the state came from a base
+ * @param unrecorded the decisions not yet acknowledged as recorded, in order
  */
 public record StopReport(
         long decided,

@@ -5,10 +5,10 @@ import java.util.List;
 import org.steelworks.core.leaf.LeafRange;
 
 /**
- * A member's share of one validation.
+ * A member's share of one validation pass.
  *
- * @param firstBatch number of its first batch, from 0
- * @param losses of its batches, in order; empty where nothing was validated
+ * @param firstBatch the index of its first batch
+ * @param losses the loss of each of its batches, in order; empty if nothing was validated
  */
 public record ValidationLosses(int firstBatch, List<Double> losses) {
     /** Nothing was validated. */
@@ -27,9 +27,8 @@ public record ValidationLosses(int firstBatch, List<Double> losses) {
     }
 
     /**
-     * Mean over the batches, added in their order so that the number of members changes nothing.
-     *
-     * @return null where no member validated
+     * Returns the mean loss, or null if no member validated. Losses are summed in batch order, so the result does not
+     * depend on the number of members.
      */
     public static Double mean(List<ValidationLosses> shares) {
         List<ValidationLosses> ordered = shares.stream()

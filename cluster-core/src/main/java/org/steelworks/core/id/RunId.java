@@ -12,7 +12,7 @@ public record RunId(String value) {
         }
     }
 
-    /** FNV-1a of the name: what frames carry instead of the text. */
+    /** Returns the name's FNV-1a hash, which frames carry instead of the text. */
     public long tag() {
         long hash = 0xcbf29ce484222325L;
         for (int i = 0; i < value.length(); i++) {

@@ -1,8 +1,8 @@
 package org.steelworks.core.id;
 
 /**
- * Names one device slot of one node, such as {@code node-1/w0}. It survives restarts of the worker process; the
- * {@code incarnation} that goes with messages does not.
+ * Identifies one device slot of one node, such as {@code node-1/w0}. Unlike the {@code incarnation} in messages, it
+ * stays the same when the worker process restarts.
  */
 public record WorkerId(String node, int slot) implements Comparable<WorkerId> {
     public WorkerId {

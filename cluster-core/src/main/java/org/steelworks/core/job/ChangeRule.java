@@ -3,7 +3,7 @@ package org.steelworks.core.job;
 import org.steelworks.core.id.JobId;
 import org.steelworks.core.job.JobAnswer.Cause;
 
-/** What happens when somebody asks a job to stop, go on, change or be forgotten. */
+/** Decides requests to stop, resume, reprioritize, scale or delete a job. */
 final class ChangeRule {
     private ChangeRule() {}
 
@@ -12,14 +12,14 @@ final class ChangeRule {
     /**
      * The job changes.
      *
-     * @param then what its run is told once the event is kept, or null
+     * @param then the command to send to its run once the event is committed, or null
      */
     record Change(Job job, JobEvent event, RunCommand then) implements Outcome {}
 
     /**
-     * It is so already.
+     * The job is already in the requested state.
      *
-     * @param again what its run is told once more, or null
+     * @param again the command to resend to its run, or null
      */
     record Same(Job job, RunCommand again) implements Outcome {}
 

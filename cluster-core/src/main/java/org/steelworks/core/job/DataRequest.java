@@ -5,10 +5,10 @@ import org.steelworks.core.id.JobId;
 import org.steelworks.core.recipe.Recipe;
 
 /**
- * What is needed to change the data of a job without a run.
+ * A request to change the data of a job that has no active run.
  *
- * @param recipe of the job
- * @param dir folder of its files; may not exist yet
- * @param fence fencing number of the scheduler
+ * @param recipe the job's recipe
+ * @param dir the job's folder, which may not exist yet
+ * @param fence the scheduler's fencing number
  */
 public record DataRequest(JobId job, Recipe recipe, Path dir, long fence, RunCommand.ChangeData asked) {}

@@ -1,6 +1,6 @@
 package org.steelworks.core.job;
 
-/** What a database says was wrong, as a part of a sentence. */
+/** Formats a database error for use inside a sentence. */
 final class DatabaseReason {
     private DatabaseReason() {}
 

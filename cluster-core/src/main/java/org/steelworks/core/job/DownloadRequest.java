@@ -7,12 +7,12 @@ import org.apache.pekko.actor.typed.Behavior;
 import org.steelworks.core.hub.HubUse;
 
 /**
- * A run that starts once its hub models are on this node.
+ * A request to download hub models to this node and then start a run.
  *
- * @param models pinned
- * @param step that the job has reached
- * @param replyTo where its updates go
- * @param run makes the run's behaviour, which begins by reading the recipe
+ * @param models the pinned models
+ * @param step the step that the job has reached
+ * @param replyTo receives the run's updates
+ * @param run creates the run's behaviour, which begins by reading the recipe
  * @param confined whether the node's hub token must not be used
  */
 public record DownloadRequest(

@@ -6,15 +6,16 @@ import org.steelworks.core.reason.Reason;
 import org.steelworks.core.spec.RunKind;
 
 /**
- * A job as the journal tells it.
+ * The state of a job, rebuilt from the journal.
  *
- * @param order of submission, from 1
- * @param recipe resolved text
- * @param attempt runs started so far
- * @param workers granted to its run, or wanted after a scale
- * @param newChapter whether it may go on with workers whose fingerprint differs, until the next step is recorded
- * @param owner null where it is not known
- * @param inputs all that it may use; null: no limit
+ * @param order the submission number, from 1
+ * @param recipe the resolved recipe text
+ * @param attempt the number of runs started so far
+ * @param workers the workers granted to its run, or requested by the latest scale command
+ * @param newChapter whether the job may continue on workers with a different fingerprint, until the next step is
+ *     recorded
+ * @param owner null if unknown
+ * @param inputs the inputs that the job may use, or null for no restriction
  */
 record Job(
         JobId id,
@@ -44,7 +45,10 @@ record Job(
         return RunKind.ofJob(kind).trains();
     }
 
-    /** Whether it has work of its own; a pipeline waits for its stages, which must find room to run. */
+    /**
+     * Whether the job counts towards the limit on concurrent runs. A pipeline does not, so that it cannot block its own
+     * stages.
+     */
     boolean works() {
         return RunKind.ofJob(kind) != RunKind.PIPELINE;
     }
@@ -89,17 +93,20 @@ record Job(
         });
     }
 
-    /** The same with so many steps in all, where that number is known. */
+    /** Returns a copy with this total number of steps, or this job if the total is 0 (unknown). */
     Job withSteps(long known) {
         return known == 0 ? this : changed(job -> job.steps = known);
     }
 
-    /** Queued again. */
+    /** Returns a copy that is queued again. */
     Job resumed(boolean asNewChapter, long atMs) {
         return to(JobState.QUEUED, Reason.NONE, atMs).changed(job -> job.newChapter = asNewChapter);
     }
 
-    /** After the first step of a run: its workers' fingerprint is that of the job now. */
+    /**
+     * Applies a run's first step. The workers' fingerprint is now the job's, so any request for a new chapter is
+     * cleared.
+     */
     Job running(JobEvent.Running event) {
         return at(event.step(), event.generation())
                 .withSteps(event.steps())

@@ -5,7 +5,7 @@ import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import java.util.List;
 import org.steelworks.core.id.JobId;
 
-/** Answers of the job scheduler. A change that was answered with {@link Accepted} survives a crash. */
+/** The job scheduler's replies. A change that was answered with {@link Accepted} survives a crash. */
 @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "answer")
 @JsonSubTypes({
     @JsonSubTypes.Type(value = JobAnswer.Accepted.class, name = "accepted"),
@@ -18,14 +18,16 @@ import org.steelworks.core.id.JobId;
     @JsonSubTypes.Type(value = JobAnswer.Refused.class, name = "refused")
 })
 public sealed interface JobAnswer extends JobMessage {
-    /** Done, or done before: {@code created} tells a first submit from a repeated one. */
+    /**
+     * The request was applied, now or earlier. {@code created} is true only for the submission that created the job.
+     */
     record Accepted(JobView job, boolean created) implements JobAnswer {}
 
     record Found(JobView job) implements JobAnswer {}
 
     record RecipeText(String text) implements JobAnswer {}
 
-    /** A page of jobs in order of submission; {@code next} is the id to go on after, null at the end. */
+    /** A page of jobs in submission order. {@code next} is the cursor for the next page, or null on the last page. */
     record Listed(List<JobView> jobs, String next) implements JobAnswer {
         public Listed {
             jobs = List.copyOf(jobs);
@@ -33,20 +35,20 @@ public sealed interface JobAnswer extends JobMessage {
     }
 
     /**
-     * A job trains more shards: those of a run that is going on from its next generation, which forms at once; those of
-     * another when it goes on.
+     * Shards were added to a job. A running job uses them from its next generation, which forms at once. Any other job
+     * uses them when it resumes.
      *
-     * @param set number of the set that they joined, from 0
-     * @param shards how many
-     * @param blocks samples in them
+     * @param set the index of the set that they were added to
+     * @param shards the number of shards
+     * @param blocks the number of samples in them
      */
     record DataAdded(JobId job, int set, int shards, long blocks) implements JobAnswer {}
 
     /**
-     * A job's samples are drawn from its sets with other weights: those of a run that is going on from its next generation,
-     * which forms at once; those of another when it goes on.
+     * A job's mixture weights were changed. A running job uses them from its next generation, which forms at once. Any
+     * other job uses them when it resumes.
      *
-     * @param weights of all its sets, in their order
+     * @param weights the weights of all sets, in order
      */
     record DataMixed(JobId job, List<Double> weights) implements JobAnswer {
         public DataMixed {
@@ -55,9 +57,9 @@ public sealed interface JobAnswer extends JobMessage {
     }
 
     /**
-     * No run starts any more, and those that ran have ended; the next scheduler goes on with their jobs.
+     * The scheduler has stopped its runs and starts no more. The next scheduler resumes their jobs.
      *
-     * @param unfinished those that had not within the time allowed: they go on from their newest checkpoint
+     * @param unfinished the jobs whose runs did not end in time, and which resume from their newest checkpoint
      */
     record Suspended(List<JobId> unfinished) implements JobAnswer {
         public Suspended {
@@ -68,7 +70,7 @@ public sealed interface JobAnswer extends JobMessage {
     /** Nothing was changed. */
     record Refused(Cause cause, String reason, String hint) implements JobAnswer {}
 
-    /** Why something is refused, with the number users can search for. */
+    /** The causes of a refusal, each with a code that users can search for. */
     enum Cause {
         NOT_FOUND("STEEL-2001"),
         WRONG_STATE("STEEL-2002"),
@@ -81,8 +83,8 @@ public sealed interface JobAnswer extends JobMessage {
         DATA_REFUSED("STEEL-2009");
 
         /**
-         * Jobs cannot be changed now, since their journal takes no writes. It passes by itself, like a full queue, with which
-         * it shares number and status: the same request succeeds later.
+         * Jobs cannot be changed because the journal accepts no writes. This shares its code and status with a full
+         * queue, because both are temporary and the same request succeeds later.
          */
         public static final Cause UNAVAILABLE = QUEUE_FULL;
 

@@ -14,7 +14,7 @@ import org.steelworks.core.recipe.RecipeReader;
 import org.steelworks.core.recipe.TemplateDefault;
 import org.steelworks.core.recipe.WeightDefault;
 
-/** Decides a requested change with the rules. Only {@link #read} opens the files that a recipe names. */
+/** Dispatches a change request to the matching rule. Only {@link #read} opens the files that a recipe names. */
 record JobChanges(JobSettings settings, RecipeReader recipes, RunLauncher launcher, Clock clock) {
 
     /** The recipe that {@link #decide} needs for a change; null if it needs none. */
@@ -57,7 +57,7 @@ record JobChanges(JobSettings settings, RecipeReader recipes, RunLauncher launch
         return launcher.read(source, recipes);
     }
 
-    /** @param reading of the change's {@link RecipeSource}; null if it has none */
+    /** @param reading the result of reading the change's {@link RecipeSource}, or null if it has none */
     ChangeRule.Outcome decide(JobTable table, JobScheduler.Change change, RecipeReading reading) {
         long now = clock.millis();
         try {

@@ -3,8 +3,8 @@ package org.steelworks.core.job;
 import org.steelworks.core.reason.Reason;
 
 /**
- * What happened to jobs, as kept in the journal. Each event carries the {@code fence} of the scheduler that wrote it
- * and the wall-clock time. Fields are only ever added, with a meaning for their absence.
+ * An event in the job journal. Each carries the {@code fence} of the scheduler that wrote it and the wall-clock time.
+ * Fields may only be added, and their absence must have a defined meaning.
  */
 public sealed interface JobEvent {
     long fence();
@@ -17,10 +17,11 @@ public sealed interface JobEvent {
     /**
      * A job was accepted.
      *
-     * @param requestDigest of everything that was asked, to tell a repeated submit from another one with the same key
-     * @param recipe resolved text
-     * @param owner absent: not known
-     * @param inputs all that the job may use; absent: no limit
+     * @param requestDigest a digest of the request, which distinguishes a retry from a different request with the same
+     *     key
+     * @param recipe the resolved recipe text
+     * @param owner absent if unknown
+     * @param inputs the inputs that the job may use, or absent for no restriction
      */
     record Submitted(
             long fence,
@@ -53,14 +54,15 @@ public sealed interface JobEvent {
     /**
      * The run reported its first stable step.
      *
-     * @param steps there are in all, which a cleaning knows when it has planned; 0: as submitted
+     * @param steps the total steps if the run computed them, as preprocessing does after planning, or 0 to keep the
+     *     submitted value
      */
     record Running(long fence, long atMs, String job, long step, long generation, long steps) implements JobEvent {}
 
     /**
      * The run formed a generation or was rolled back.
      *
-     * @param lostSteps in all rollbacks of the job so far
+     * @param lostSteps the total steps that the job has lost in rollbacks
      */
     record Regrouped(long fence, long atMs, String job, long generation, int workers, long lostSteps)
             implements JobEvent {}
@@ -87,32 +89,32 @@ public sealed interface JobEvent {
 
     record Succeeded(long fence, long atMs, String job, long step) implements JobEvent {}
 
-    /** The node of the job ended before the job did; it waits until it is asked for. */
+    /** The job's node shut down before the job ended. The job stays stopped until it is resumed. */
     record Interrupted(long fence, long atMs, String job) implements JobEvent {}
 
     /**
-     * The job goes on under another text of the same recipe: other workers, checkpoints or folders, the same hyperparameters.
+     * The job's recipe was revised. Workers, checkpoints or folders changed, but no hyperparameters.
      *
-     * @param recipe resolved text
+     * @param recipe the resolved recipe text
      */
     record Revised(long fence, long atMs, String job, String recipe, String dir, int minWorkers, int maxWorkers)
             implements JobEvent {}
 
     /**
-     * Somebody asked a job that had ended to go on.
+     * An ended job was resumed.
      *
-     * @param newChapter whether with workers whose fingerprint may differ; absent: false
+     * @param newChapter whether it may use workers with a different fingerprint. False if absent
      */
     record Resumed(long fence, long atMs, String job, boolean newChapter) implements JobEvent {}
 
-    /** The job is forgotten. Its folder stays, its id is not given out again. */
+    /** The job was deleted. Its folder is kept, and its ID is not reused. */
     record Deleted(long fence, long atMs, String job) implements JobEvent {}
 
     record PriorityChanged(long fence, long atMs, String job, int priority) implements JobEvent {}
 
-    /** A run that has fewer workers than it may have was given some that came or became free. */
+    /** A run below its maximum size was granted workers that joined or became free. */
     record Widened(long fence, long atMs, String job, int workers) implements JobEvent {}
 
-    /** Somebody asked for another number of workers. */
+    /** A different number of workers was requested. */
     record Scaled(long fence, long atMs, String job, int workers) implements JobEvent {}
 }

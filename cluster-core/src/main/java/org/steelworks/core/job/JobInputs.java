@@ -20,7 +20,7 @@ public record JobInputs(List<String> reads, List<String> writes, List<String> hu
         programs = List.copyOf(programs);
     }
 
-    /** The same list with a folder that may be read and written, such as that of a stage's pipeline. */
+    /** Returns a copy that also allows reading and writing a folder, such as that of a stage's pipeline. */
     public JobInputs with(Path folder) {
         return new JobInputs(with(reads, folder), with(writes, folder), hubModels, programs);
     }

@@ -16,14 +16,14 @@ import org.apache.pekko.persistence.typed.javadsl.EventSourcedBehavior;
 import org.apache.pekko.persistence.typed.javadsl.SignalHandler;
 
 /**
- * The job scheduler's journal while the database serves it: brings all jobs back, takes the next fencing number, then keeps
- * what it is given, one {@link Keep} after the other. Ends by an exception as soon as the database fails, since nobody knows
- * then whether the last events were kept; the next one looks.
+ * The job scheduler's persistent actor. It replays all jobs, takes the next fencing number, and then persists one
+ * {@link Keep} at a time. It throws as soon as the database fails, because the outcome of the last write is then
+ * unknown. The next instance determines that outcome during replay.
  */
 final class JobJournal extends EventSourcedBehavior<JobJournal.Command, JobEvent, JobJournal.Replay> {
     sealed interface Command {}
 
-    /** All of these events or none; answered with {@link Kept}. */
+    /** Persists these events atomically; answered with {@link Kept}. */
     record Keep(List<JobEvent> events) implements Command {}
 
     private record Begin() implements Command {}
@@ -31,27 +31,27 @@ final class JobJournal extends EventSourcedBehavior<JobJournal.Command, JobEvent
     sealed interface Answer {}
 
     /**
-     * All jobs, which belong to the receiver now.
+     * The recovered job table, which the receiver now owns.
      *
-     * @param doubtKept whether the events in doubt were kept after all
+     * @param doubtKept whether the write with an unknown outcome was committed
      */
     record Opened(JobTable table, boolean doubtKept) implements Answer {}
 
     record Kept() implements Answer {}
 
-    /** The scheduler of another node has written since: this one has lost its office. */
+    /** Another node's scheduler has written to the journal in the meantime, so this one is superseded. */
     record TakenOver(String node) implements Answer {}
 
     /**
-     * What a journal is opened for.
+     * The parameters for opening the journal.
      *
-     * @param fence the fencing number that its scheduler holds, 0 where it begins
-     * @param doubt events of which nobody knows whether they were kept; maybe none
+     * @param fence the scheduler's fencing number, or 0 at start-up
+     * @param doubt the events of a write with an unknown outcome, or empty
      * @param holds whether jobs that have not ended become {@link JobState#STOPPED}
      */
     record Opening(long fence, List<JobEvent> doubt, boolean holds) {}
 
-    /** Jobs while they are read. */
+    /** The state during journal replay. */
     static final class Replay {
         private final List<JobEvent> doubt;
         private JobTable table = new JobTable();

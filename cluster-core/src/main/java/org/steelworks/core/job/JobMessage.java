@@ -1,4 +1,4 @@
 package org.steelworks.core.job;
 
-/** What may cross nodes between the job scheduler and whoever asks it; bound to Jackson CBOR. */
+/** Marks the job scheduler's requests and replies that may cross nodes. They are serialized with Jackson CBOR. */
 public interface JobMessage {}

@@ -1,14 +1,14 @@
 package org.steelworks.core.job;
 
 /**
- * Whose token a job was submitted with, and what that token may have at once.
+ * The token that submitted a job, and its quotas.
  *
- * @param name of the token
- * @param jobs that have not ended, where a pipeline counts as one; 0: any number
- * @param workers of all its runs together; 0: any number
- * @param token the token's id, which unlike its name is never reused; null in jobs of earlier versions
- * @param confined whether the token's role is below admin, so that its jobs run without the node's hub token; false in jobs of
- *     earlier versions
+ * @param name the token's name
+ * @param jobs the maximum number of unfinished jobs, or 0 for no limit. A pipeline counts as one
+ * @param workers the maximum number of workers over all its runs, or 0 for no limit
+ * @param token the token's ID, which unlike its name is never reused. Null in jobs of earlier versions
+ * @param confined whether the token's role is below admin, so that its jobs run without the node's hub token. False in
+ *     jobs of earlier versions
  */
 public record JobOwner(String name, int jobs, int workers, String token, boolean confined) {
     /** A name with its limits, not bound to a token. */
@@ -16,7 +16,9 @@ public record JobOwner(String name, int jobs, int workers, String token, boolean
         this(name, jobs, workers, null, false);
     }
 
-    /** The same for the stages of a pipeline, which counts itself. */
+    /**
+     * Returns the owner for a pipeline's stages. It has no job quota, because the pipeline itself is already counted.
+     */
     public JobOwner ofStages() {
         return new JobOwner(name, 0, workers, token, confined);
     }

@@ -30,7 +30,9 @@ final class JobRequests {
     private final AtomicInteger reading = new AtomicInteger();
     /** Changes that wait for the journal, and reads that wait until the jobs are loaded. */
     private final Deque<Command> waiting = new ArrayDeque<>();
-    /** Jobs whose submit was refused as in doubt, and then turned out to be in the journal. */
+    /**
+     * Jobs whose submission was refused because its write had an unknown outcome, but which were committed after all.
+     */
     private final Set<JobId> withdrawn = new HashSet<>();
     /** Null until the journal has been opened. */
     private JobTable table;
@@ -112,7 +114,7 @@ final class JobRequests {
         return true;
     }
 
-    /** Makes a change now that the journal can take it, or says why it cannot be made. */
+    /** Answers a request. A change is applied if the journal is ready, and refused otherwise. */
     private void handle(Command command) {
         if (command instanceof Change change) {
             if (journal.ready()) {
@@ -193,7 +195,10 @@ final class JobRequests {
                 asked));
     }
 
-    /** A change that was in doubt for too long has been refused already; a job that came of it nobody expects. */
+    /**
+     * Replies unless the request already timed out with a refusal. In that case, a job that it created is withdrawn,
+     * since the client does not expect it.
+     */
     private void answer(Change asked, JobAnswer.Accepted answer) {
         if (journal.askedWaits()) {
             asked.replyTo().tell(answer);
@@ -202,7 +207,7 @@ final class JobRequests {
         }
     }
 
-    /** A run that waits for more workers than its job may have now would wait for ever. */
+    /** Restarts a starting run that was scaled below its minimum number of workers, for which it would wait forever. */
     private void startAgainWithFewer(JobId id) {
         Job job = table.find(id);
         RunSlot slot = runs.find(id);

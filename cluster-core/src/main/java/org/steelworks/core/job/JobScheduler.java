@@ -21,21 +21,24 @@ import org.steelworks.core.id.JobId;
 import org.steelworks.core.recipe.RecipeReader;
 
 /**
- * Accepts, queues, starts, stops and remembers jobs: one per cluster, a singleton on the oldest control node.
+ * Accepts, queues, starts, stops and persists jobs. It is a cluster singleton on the oldest control node.
  *
- * <p>Every change is in the journal before it is answered or acted upon. A scheduler that takes over writes the next
- * fencing number first; the journal's key (scheduler, sequence number) lets one of two writers fail. Runs that were active
- * when the last scheduler ended are launched again with {@code resume}, unless {@link StartRule} gives them up.
+ * <p>Every change is journalled before it is acknowledged or acted on. A scheduler that takes over first writes the
+ * next fencing number. The journal's primary key (scheduler, sequence number) makes one of two concurrent writers fail.
+ * Runs that were active when the previous scheduler ended are relaunched with {@code resume}, unless {@link StartRule}
+ * fails them.
  *
- * <p>While the journal takes no writes, runs go on, jobs are shown as they were last, and changes are refused with
- * {@link JobAnswer.Cause#UNAVAILABLE}; what happens to runs meanwhile is written once it does. It looks for job folders, so it
- * runs on the blocking dispatcher. Recipes are read on other threads.
+ * <p>During a journal outage, runs continue, reads return the last known state, and changes are refused with
+ * {@link JobAnswer.Cause#UNAVAILABLE}. Run events are written once the journal recovers. The scheduler checks job
+ * folders on disk, so it runs on the blocking dispatcher. Recipes are read on other threads.
  */
 public final class JobScheduler {
-    /** Whoever registers under this key hears of every job: all of them at first, then each change. */
+    /** Actors registered under this key receive all existing jobs, and then each change. */
     public static final ServiceKey<JobView> WATCHERS = ServiceKey.create(JobView.class, "job-watchers");
 
-    /** Whoever registers under this key hears whether jobs can be changed: at once, at each change and every 5 s. */
+    /**
+     * Actors registered under this key are notified whether jobs can be changed: at once, on each change and every 5 s.
+     */
     public static final ServiceKey<SchedulerNotice> NOTICES =
             ServiceKey.create(SchedulerNotice.class, "job-scheduler-notices");
 
@@ -46,13 +49,13 @@ public final class JobScheduler {
     /** Requests; all but {@link WorkersCounted} are answered. Repeating any of them is harmless. */
     public sealed interface Command {}
 
-    /** What the scheduler tells itself. */
+    /** A message from the scheduler to itself. */
     non-sealed interface Internal extends Command {}
 
     /** See {@link #announceShutdown}. */
     record ShuttingDown() implements Internal {}
 
-    /** Asks for something that the journal must keep. */
+    /** A request that may need a journal write. */
     sealed interface Change extends Command {
         ActorRef<JobAnswer> replyTo();
     }
@@ -66,17 +69,18 @@ public final class JobScheduler {
     }
 
     /**
-     * Makes a job.
+     * Creates a job.
      *
-     * @param clientKey makes a repeated submit answer with the same job; null: every submit is new
-     * @param recipe text
-     * @param recipeName what messages call it
-     * @param folder against which relative paths of the recipe are resolved
-     * @param dir absolute folder of the job's files, null: one below the node's
-     * @param name what its owner calls it, null: its id
-     * @param priority higher starts first
-     * @param owner whose token asks, null where no token does
-     * @param inputs all that the job may use; null: no limit
+     * @param clientKey an idempotency key, so that a retry returns the same job. If null, every submission creates a
+     *     job
+     * @param recipe the recipe text
+     * @param recipeName the recipe's name in error messages
+     * @param folder the base for the recipe's relative paths
+     * @param dir the job's absolute folder, or null for one under the node's jobs folder
+     * @param name the display name, or null to use the ID
+     * @param priority higher values start first
+     * @param owner the owner of the request's token, or null if there is no token
+     * @param inputs the inputs that the job may use, or null for no restriction
      */
     public record Submit(
             String clientKey,
@@ -90,7 +94,7 @@ public final class JobScheduler {
             JobInputs inputs,
             ActorRef<JobAnswer> replyTo)
             implements Change, JobMessage {
-        /** A job that may use any file. */
+        /** Creates a submission with no restriction on inputs. */
         public Submit(
                 String clientKey,
                 String recipe,
@@ -106,8 +110,9 @@ public final class JobScheduler {
     }
 
     /**
-     * Finds the job that a submit repeats. It makes no job and reads no file, so it may be asked before the submit is authorized.
-     * Answered with the job, or refused with {@code KEY_REUSED} (the job's request differs) or {@code NOT_FOUND} (the key is new).
+     * Looks up the job that a submission duplicates. It creates no job and reads no file, so it may be sent before the
+     * submission is authorized. Answered with the job, or refused with {@code KEY_REUSED} (the job's request differs)
+     * or {@code NOT_FOUND} (the key is new).
      */
     public record Recall(Submit submit) implements Change, JobMessage {
         @Override
@@ -117,14 +122,14 @@ public final class JobScheduler {
     }
 
     /**
-     * Lets a job that has ended go on under another text of its recipe: other workers, checkpoints or folders. Changed
-     * hyperparameters are refused with the keys named. The job stays ended; {@link Resume} starts it.
+     * Changes the workers, checkpoints or folders in an ended job's recipe. Changed hyperparameters are refused, and
+     * the reply lists their keys. The job is not started until {@link Resume}.
      *
-     * @param clientKey of its submit
-     * @param recipe text
-     * @param recipeName what messages call it
-     * @param folder against which relative paths of the recipe are resolved
-     * @param dir absolute folder where the job's files are now
+     * @param clientKey the idempotency key of the job's submission
+     * @param recipe the recipe text
+     * @param recipeName the recipe's name in error messages
+     * @param folder the base for the recipe's relative paths
+     * @param dir the absolute folder that now contains the job's files
      */
     public record Revise(
             String clientKey, String recipe, String recipeName, String folder, String dir, ActorRef<JobAnswer> replyTo)
@@ -136,22 +141,22 @@ public final class JobScheduler {
     /**
      * Queue a stopped or failed job again.
      *
-     * @param newChapter whether it may go on with workers whose fingerprint differs from those before
+     * @param newChapter whether it may continue on workers with a different fingerprint
      */
     public record Resume(JobId job, boolean newChapter, ActorRef<JobAnswer> replyTo) implements Change, JobMessage {
-        /** Goes on with workers like those before. */
+        /** Resumes without requesting a new chapter. */
         public Resume(JobId job, ActorRef<JobAnswer> replyTo) {
             this(job, false, replyTo);
         }
     }
 
-    /** Forget a job that has ended. Its folder stays, its id is not given out again. */
+    /** Delete a job that has ended. Its folder is kept, and its ID is not reused. */
     public record Delete(JobId job, ActorRef<JobAnswer> replyTo) implements Change, JobMessage {}
 
     /**
-     * The scheduler's node is about to end: no run starts any more, and those that run save their last decided step and end.
-     * Their jobs stay active, so that the next scheduler goes on with them at once. Answered with
-     * {@link JobAnswer.Suspended} when they have ended, or after 5 s with those that have not. May be repeated.
+     * Prepare for node shutdown. No more runs start, and active runs save their last decided step and end. Their jobs
+     * stay active, so the next scheduler resumes them at once. Answered with {@link JobAnswer.Suspended} once all runs
+     * have ended, or after 5 s with the unfinished ones. Idempotent.
      */
     public record Suspend(ActorRef<JobAnswer> replyTo) implements Command, JobMessage {}
 
@@ -162,10 +167,10 @@ public final class JobScheduler {
     public record Scale(JobId job, int workers, ActorRef<JobAnswer> replyTo) implements Change, JobMessage {}
 
     /**
-     * Add shards to the data of a job, whether it runs or not. The answer comes once they were read.
+     * Add shards to a job's data, whether or not it is running. Answered once the shards have been read.
      *
-     * @param paths absolute shard files or folders of them
-     * @param set which shard set they are for, its number or path; null where the job has only one
+     * @param paths absolute paths of shard files or folders
+     * @param set the index or path of the target shard set, or null if the job has only one
      */
     public record AddData(JobId job, List<String> paths, String set, ActorRef<JobAnswer> replyTo)
             implements Command, JobMessage {
@@ -175,9 +180,9 @@ public final class JobScheduler {
     }
 
     /**
-     * Draw the samples of a job from its sets with other weights, whether it runs or not.
+     * Change a job's mixture weights, whether or not it is running.
      *
-     * @param weights by number or path of a set; one that is not named keeps its weight
+     * @param weights keyed by a set's index or path. Other sets keep their weights
      */
     public record MixData(JobId job, Map<String, Double> weights, ActorRef<JobAnswer> replyTo)
             implements Command, JobMessage {
@@ -186,24 +191,24 @@ public final class JobScheduler {
         }
     }
 
-    /** One job. */
+    /** Get one job. */
     public record Get(JobId job, ActorRef<JobAnswer> replyTo) implements Command, JobMessage {}
 
     /** The resolved recipe of a job; answered with {@link JobAnswer.RecipeText}. */
     public record GetRecipe(JobId job, ActorRef<JobAnswer> replyTo) implements Command, JobMessage {}
 
-    /** A page of jobs behind {@code after} (null: from the first). */
+    /** List a page of the jobs submitted after {@code after}, or the first page if it is null. */
     public record ListJobs(JobId after, int limit, ActorRef<JobAnswer> replyTo) implements Command, JobMessage {}
 
-    /** The cluster has so many workers now. */
+    /** Reports the cluster's current number of workers. */
     public record WorkersCounted(int workers) implements Command, JobMessage {}
 
     /**
-     * The same.
+     * Creates the scheduler's behaviour, which restarts with backoff after a failure.
      *
-     * @param holds asked at each start: whether jobs that have not ended wait as {@link JobState#STOPPED} until they are
-     *     asked for, because their folder or workers may be others now
-     * @param around wraps the behaviour inside its supervision, so that it sees failures and restarts
+     * @param holds evaluated at each start. If true, unfinished jobs become {@link JobState#STOPPED} until they are
+     *     resumed, because their folder or workers may have changed
+     * @param around wraps the behaviour inside its supervisor, so that it sees failures and restarts
      */
     public static Behavior<Command> create(
             JobSettings settings,
@@ -216,7 +221,10 @@ public final class JobScheduler {
                 .onFailure(SupervisorStrategy.restartWithBackoff(Duration.ofMillis(500), Duration.ofSeconds(30), 0.2));
     }
 
-    /** The same with a behaviour of {@link #create}; {@code props} must name the blocking dispatcher. */
+    /**
+     * Starts a behaviour from {@link #create} as the cluster singleton. {@code props} must select the blocking
+     * dispatcher.
+     */
     public static ActorRef<Command> singleton(ActorSystem<?> system, Behavior<Command> scheduler, Props props) {
         return ClusterSingleton.get(system)
                 .init(SingletonActor.of(scheduler, NAME)
@@ -225,8 +233,9 @@ public final class JobScheduler {
     }
 
     /**
-     * Tells the scheduler, if it is on this node, that the node is about to hand its jobs to another control node. The starts that this
-     * interrupts do not count against their jobs. Pekko's own shutdown cannot tell that, because it also follows a fatal error.
+     * Notifies the scheduler, if it is on this node, that the node is about to hand its jobs to another control node.
+     * Starts interrupted by this do not count against their jobs. Pekko's shutdown cannot serve as this signal, because
+     * it also runs after a fatal error.
      */
     public static void announceShutdown(ActorSystem<?> system) {
         system.eventStream().tell(new EventStream.Publish<>(new ShuttingDown()));

@@ -27,8 +27,8 @@ import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.recipe.RecipeReader;
 
 /**
- * The job scheduler's actor. Holds all jobs as the journal has them, and the runs. What is due is found by comparing the two
- * whenever the journal can take a write, so that an outage delays it and loses nothing: {@link #settle}.
+ * The job scheduler's actor. It holds the journalled state of all jobs and the live runs. Whenever the journal can
+ * accept a write, {@link #settle} reconciles the two, so a journal outage delays work but loses nothing.
  */
 final class JobSchedulerActor extends AbstractBehavior<Command> {
     private static final Duration PUBLISH_EVERY = Duration.ofMillis(250);
@@ -60,7 +60,7 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
     private final JobRequests requests;
     private final ActorRef<NoticeBoard.Message> notices;
     private final JobWatch watch = new JobWatch();
-    /** Jobs that were launched for the first time in this life, and have no run yet. */
+    /** Jobs that this scheduler has granted their first attempt, but whose run has not been spawned yet. */
     private final Set<JobId> fresh = new HashSet<>();
 
     private final List<ActorRef<JobAnswer>> suspenders = new ArrayList<>();
@@ -235,9 +235,12 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
         journal.write(new JournalLink.Write(events, then, null));
     }
 
-    // ---- what is due
+    // ---- reconciliation
 
-    /** Does what is due: at most one write at a time, ends of runs first, changes that wait last. */
+    /**
+     * Reconciles the runs with the journal, with at most one write in flight. Run state is recorded first, and queued
+     * change requests are handled last.
+     */
     private Behavior<Command> settle() {
         while (journal.ready()
                 && !requests.withdraw()
@@ -320,7 +323,7 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
         return true;
     }
 
-    /** Starts one run again that ended without a result, or gives it up. */
+    /** Restarts one run that ended without a result, or fails its job. Returns whether a write was started. */
     private boolean restart() {
         for (JobId id : runs.jobs()) {
             RunSlot slot = runs.find(id);
@@ -364,7 +367,10 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
                 settings.runRestarts());
     }
 
-    /** Active jobs without a run: just granted, or active when the last scheduler ended. */
+    /**
+     * Launches active jobs that have no run: newly granted ones, and those that were active when the previous scheduler
+     * ended.
+     */
     private void startRuns() {
         if (suspending) {
             return;
@@ -451,7 +457,7 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
         return settle();
     }
 
-    // ---- the node ends
+    // ---- node shutdown
 
     private Behavior<Command> onSuspend(JobScheduler.Suspend suspend) {
         suspenders.add(suspend.replyTo());
@@ -490,7 +496,7 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
             journal.onEnded(ended);
             return this;
         }
-        // signals overtake messages: what the run told before it ended comes first
+        // Signals overtake messages, so requeue this after the updates that the run sent before it ended.
         getContext()
                 .getSelf()
                 .tell(new RunGone(

@@ -11,15 +11,15 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Deployment of the job scheduler ({@code steel.jobs}).
+ * The job scheduler's deployment settings ({@code steel.jobs}).
  *
- * @param database where the journal lives
- * @param dir folder of jobs that name none
- * @param copied whether each control node has a folder of its own there, with copies of the others'
- * @param maxQueued jobs that may wait
- * @param maxRunning runs at once
- * @param runRestarts how often a run that ends without a result is started again without progress in between
- * @param restartBackoff before the first such restart; doubles each time
+ * @param database the journal's database
+ * @param dir the parent folder for jobs that do not specify their own
+ * @param copied whether that folder is local to each control node and holds copies of the other nodes' files
+ * @param maxQueued the maximum number of queued jobs
+ * @param maxRunning the maximum number of concurrent runs
+ * @param runRestarts the maximum restarts without progress of a run that ends without a result
+ * @param restartBackoff the delay before the first restart, which doubles each time
  */
 public record JobSettings(
         Database database,
@@ -33,12 +33,12 @@ public record JobSettings(
     /**
      * A JDBC database.
      *
-     * @param kind decides driver and schema
-     * @param url JDBC URL
-     * @param password maybe empty
+     * @param kind determines the driver and schema
+     * @param url the JDBC URL
+     * @param password may be empty
      */
     public record Database(Kind kind, String url, String user, String password, int connections) {
-        /** Databases the journal knows. */
+        /** The supported databases. */
         public enum Kind {
             H2("org.h2.Driver", "slick.jdbc.H2Profile$", "schema/h2/h2-create-schema.sql"),
             POSTGRESQL(
@@ -66,7 +66,7 @@ public record JobSettings(
             return kind == Kind.POSTGRESQL || url.startsWith("jdbc:h2:tcp:") || url.startsWith("jdbc:h2:ssl:");
         }
 
-        /** Where it is, without the options of its URL, which may hold a password. */
+        /** Returns the URL without credentials or options, which may contain a password. */
         public String place() {
             return url.replaceFirst("[;?].*", "").replaceFirst("//[^/@]*@", "//");
         }
@@ -80,9 +80,8 @@ public record JobSettings(
     /**
      * Reads {@code steel.jobs}.
      *
-     * @param nodeDir folder of this node's files, where an H2 journal goes, and jobs without a folder unless {@code dir} says
-     *     otherwise
-     * @throws IllegalArgumentException naming the key and what is allowed
+     * @param nodeDir the node's folder, which is the default location of the H2 journal and of job folders
+     * @throws IllegalArgumentException if a value is invalid. The message gives the key and the allowed values
      */
     public static JobSettings from(Config root, Path nodeDir) {
         Config jobs = root.getConfig("steel.jobs");
@@ -178,14 +177,12 @@ public record JobSettings(
         values.put(at + "db.maxConnections", database.connections());
         values.put(at + "db.minConnections", 1);
         values.put(at + "db.connectionTimeout", 5000);
-        // A call that hangs fails; those after it are tried all the same, since whoever writes makes growing pauses
-        // itself.
+        // Time out hung calls but never open the circuit breaker, since writers do their own backoff.
         values.put("jdbc-journal.circuit-breaker.call-timeout", "10s");
         values.put("jdbc-journal.circuit-breaker.max-failures", Integer.MAX_VALUE);
         values.put("jdbc-snapshot-store.circuit-breaker.max-failures", Integer.MAX_VALUE);
-        // An H2 file that failed can be opened again once nobody holds a connection to it: none is kept unasked, and H2
-        // takes
-        // connections to a closed file for valid until something is read.
+        // A failed H2 file can be reopened only after all its connections are closed, so no keep-alive connection is
+        // held. H2 also reports connections to a closed file as valid until they read something, hence the test query.
         values.put(at + "db.keepAliveConnection", false);
         if (database.kind() == Database.Kind.H2) {
             values.put(at + "db.connectionTestQuery", "SELECT 1 FROM \"event_journal\" LIMIT 1");

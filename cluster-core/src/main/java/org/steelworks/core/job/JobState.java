@@ -1,15 +1,15 @@
 package org.steelworks.core.job;
 
 /**
- * Life cycle of a job. Legal changes:
+ * The life cycle of a job. Legal transitions:
  *
  * <ul>
- *   <li>QUEUED to STARTING (workers granted), STOPPED (stop asked), FAILED (recipe no longer readable)
+ *   <li>QUEUED to STARTING (workers granted), STOPPED (stop requested), FAILED (recipe no longer readable)
  *   <li>STARTING to RUNNING (first step), STOPPING, STOPPED, FAILED, SUCCEEDED
- *   <li>RUNNING to STOPPING (stop asked), STOPPED, FAILED, SUCCEEDED
- *   <li>STOPPING to STOPPED, FAILED, SUCCEEDED (the last step came first)
- *   <li>STOPPED and FAILED to QUEUED (resume asked)
- *   <li>all that have not ended to STOPPED, where the node holds them after its own end (see {@link JobScheduler})
+ *   <li>RUNNING to STOPPING (stop requested), STOPPED, FAILED, SUCCEEDED
+ *   <li>STOPPING to STOPPED, FAILED, SUCCEEDED (the last step finished first)
+ *   <li>STOPPED and FAILED to QUEUED (resume requested)
+ *   <li>any unfinished state to STOPPED, if a restarted node holds interrupted jobs (see {@link JobScheduler})
  * </ul>
  */
 public enum JobState {
@@ -21,12 +21,12 @@ public enum JobState {
     FAILED,
     SUCCEEDED;
 
-    /** Whether a run exists for it. */
+    /** Whether a job in this state has a run. */
     public boolean active() {
         return this == STARTING || this == RUNNING || this == STOPPING;
     }
 
-    /** Whether nothing happens to it any more unless somebody asks. */
+    /** Whether a job in this state changes only on request. */
     public boolean ended() {
         return this == STOPPED || this == FAILED || this == SUCCEEDED;
     }

@@ -13,11 +13,11 @@ import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
 
 /**
- * All jobs, rebuilt from the journal. An event with a fencing number below the highest one seen was written by a
- * scheduler that had lost its office: it changes nothing and is counted.
+ * All jobs, rebuilt from the journal. An event with a fencing number below the highest one seen comes from a superseded
+ * scheduler, so it is counted and ignored.
  */
 final class JobTable {
-    /** What a client key was used for. */
+    /** The job and request that an idempotency key was used for. */
     record Submission(JobId job, String requestDigest) {}
 
     private static final Pattern NUMBERED = Pattern.compile("[a-z]+-(\\d{4,18})");
@@ -59,7 +59,7 @@ final class JobTable {
         return unfinishedStarts.getOrDefault(id, 0);
     }
 
-    /** What the client key was used for, or null. */
+    /** Returns the submission made with an idempotency key, or null. */
     Submission submission(String clientKey) {
         return clientKey == null ? null : submissions.get(clientKey);
     }
@@ -85,13 +85,13 @@ final class JobTable {
                 .orElse(null);
     }
 
-    /** The order of submission that an id tells, also of a job that is forgotten; 0 where it is none of this table's. */
+    /** Returns the submission number encoded in an ID, even for a deleted job, or 0 if the ID has another format. */
     long order(JobId id) {
         Matcher matcher = NUMBERED.matcher(id.value());
         return matcher.matches() ? Long.parseLong(matcher.group(1)) : 0;
     }
 
-    /** An id that no job had, also none that is forgotten. */
+    /** Returns an ID that no job has had, including deleted jobs. */
     JobId nextId(String kind) {
         return new JobId(String.format("%s-%04d", kind, submitted + 1));
     }

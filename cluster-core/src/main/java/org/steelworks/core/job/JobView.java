@@ -6,27 +6,25 @@ import org.steelworks.core.reason.Reason;
 import org.steelworks.core.spec.RunKind;
 
 /**
- * A job as others see it.
+ * The public snapshot of a job.
  *
- * @param id its id
- * @param name what its owner calls it
- * @param kind what it does, as in the recipe
- * @param state where it stands
- * @param cause why it stands there; empty where the state says it all
- * @param priority higher starts first
- * @param step last stable step, 0 before the first; units that are done, of a cleaning
- * @param steps steps of the recipe; units of a cleaning, 0 before they are known
- * @param loss of the last stable step, null before the first
- * @param tokensPerSecond of the last stable step, null before the first
- * @param generation membership version of its run, 0 before the first
- * @param workers workers it has, or had when it ended
- * @param dir folder of its files; empty once the job is forgotten
- * @param submittedMs wall-clock time of the submit, milliseconds since 1970
- * @param changedMs wall-clock time of the last change of state
- * @param cleaning how far a cleaning that runs is, else null
- * @param owner whose token it was submitted with, null where that is not known
- * @param lostSteps steps that were lost in rollbacks, over the whole life of the job
- * @param training the members of a training run while it runs, else null
+ * @param name the name that its owner gave it
+ * @param kind the recipe's kind
+ * @param cause why the job is in this state, or empty if no explanation is needed
+ * @param priority higher values start first
+ * @param step the last stable step, or 0 before the first. For preprocessing, the finished units
+ * @param steps the recipe's steps. For preprocessing, the total units, or 0 until they are known
+ * @param loss the loss of the last stable step, or null before the first
+ * @param tokensPerSecond the throughput of the last stable step, or null before the first
+ * @param generation the run's generation number, or 0 before the first
+ * @param workers the number of workers now, or when the job ended
+ * @param dir the job's folder, or empty once the job is deleted
+ * @param submittedMs the submission time, in epoch milliseconds
+ * @param changedMs the time of the last state change, in epoch milliseconds
+ * @param cleaning the progress of a running preprocessing job, otherwise null
+ * @param owner the owner of the token used to submit the job, or null if unknown
+ * @param lostSteps the total steps lost in rollbacks
+ * @param training the members of a running training job, otherwise null
  */
 public record JobView(
         JobId id,
@@ -60,24 +58,24 @@ public record JobView(
         return RunKind.ofJob(kind).trains();
     }
 
-    /** Whether the job is forgotten: the last that watchers hear of it. */
+    /** Whether the job was deleted. This is the last view of it that watchers receive. */
     public boolean deleted() {
         return dir.isEmpty();
     }
 
     /**
-     * How far a cleaning is.
+     * The progress of a preprocessing job.
      *
-     * @param bytesDone of {@code bytesTotal} on disk
-     * @param documents in finished units
-     * @param kept of those
-     * @param nodes data nodes that have units in work
-     * @param secondsLeft at the rate since the run began, null before there is one
+     * @param bytesDone the input bytes processed, out of {@code bytesTotal} on disk
+     * @param documents the number of documents in finished units
+     * @param kept how many of those documents were kept
+     * @param nodes the number of data nodes that are processing units
+     * @param secondsLeft an estimate from the average rate since the run began, or null until there is one
      */
     public record Cleaning(long bytesDone, long bytesTotal, long documents, long kept, int nodes, Double secondsLeft) {}
 
     /**
-     * Who trains.
+     * The workers of a training job.
      *
      * @param members the workers of the newest generation that are still in the run
      * @param device {@code cpu} or {@code cuda}

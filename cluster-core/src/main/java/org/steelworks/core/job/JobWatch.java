@@ -11,12 +11,18 @@ import org.steelworks.core.id.JobId;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
 
-/** Shows jobs to others: keeps why they wait, and tells watchers what changed since the last round. */
+/** Builds {@link JobView}s, tracks why queued jobs are waiting, and sends changed jobs to watchers in rounds. */
 final class JobWatch {
-    /** Jobs of each kind that a watcher is sent in one round. The queue to another node drops messages when it is full. */
+    /**
+     * The maximum number of backlog jobs, and of changed jobs, sent to a watcher per round. The queue to another node
+     * drops messages when it is full.
+     */
     static final int PAGE = 200;
 
-    /** What a watcher has yet to be sent: the jobs from before it came, and changes, which do not wait for those. */
+    /**
+     * The jobs still to send to a watcher: the backlog from before it subscribed, and changes, which bypass the
+     * backlog.
+     */
     private record Unsent(Set<JobId> earlier, Set<JobId> changed) {}
 
     private final Map<JobId, Reason> waitReasons = new HashMap<>();
@@ -36,7 +42,7 @@ final class JobWatch {
         waitReasons.putAll(reasons);
     }
 
-    /** What others see of a job that is about to be forgotten. */
+    /** Returns the final view of a job that is being deleted. */
     JobView deleted(Job job) {
         return new JobView(
                 job.id(),
@@ -60,15 +66,15 @@ final class JobWatch {
                 null);
     }
 
-    /** Watchers hear of a job for the last time. */
+    /** Sends a deleted job's final view to all watchers. */
     void forget(JobView last) {
         watchers.keySet().forEach(watcher -> watcher.tell(last));
     }
 
     /**
-     * New watchers get the first page of all jobs now, and one more in each round.
+     * Updates the set of watchers. New ones get the first page of all jobs now, and another page in each round.
      *
-     * @param views null for a job that is forgotten
+     * @param views returns null for a deleted job
      */
     void watchers(Set<ActorRef<JobView>> next, List<JobId> all, Function<JobId, JobView> views) {
         watchers.keySet().retainAll(next);
@@ -81,7 +87,11 @@ final class JobWatch {
         }
     }
 
-    /** @param views null for a job that is forgotten */
+    /**
+     * Sends one round of updates.
+     *
+     * @param views returns null for a deleted job
+     */
     void publish(Function<JobId, JobView> views) {
         watchers.forEach((watcher, unsent) -> {
             sendPage(watcher, unsent.earlier(), views);
@@ -100,7 +110,7 @@ final class JobWatch {
     }
 
     /**
-     * What others see of a job.
+     * Builds the view of a job.
      *
      * @param journalled its newest generation in the journal, or null
      * @param slot its run, or null
@@ -119,7 +129,7 @@ final class JobWatch {
         } else if (job.state() == JobState.RUNNING && cleaned != null) {
             reason = cleaned.sentence();
         }
-        // an evaluation that follows a run learns of more questions on its way than it knew of at its first answer
+        // An evaluation that follows a run may discover more questions after its first progress report.
         long steps = Math.max(job.step(), cleaned == null ? job.steps() : cleaned.unitsTotal());
         RunUpdate.Regrouped group = slot == null ? null : slot.group();
         long stepGeneration = progress == null ? job.generation() : progress.generation();

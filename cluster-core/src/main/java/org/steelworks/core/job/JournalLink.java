@@ -19,43 +19,49 @@ import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
 
 /**
- * The job scheduler's end of its journal: one write at a time. A journal that failed is opened again with growing pauses,
- * for as long as it takes; the write that was under way is then known to be kept, or not.
+ * The job scheduler's connection to its journal, with one write in flight at a time. A failed journal is reopened with
+ * exponential backoff, indefinitely. Reopening reveals whether the interrupted write was committed.
  */
 final class JournalLink {
     private static final Duration FIRST_PAUSE = Duration.ofMillis(200);
     private static final Duration LONGEST_PAUSE = Duration.ofSeconds(3);
     private static final Duration AFTER_TAKE_OVER = Duration.ofSeconds(10);
 
-    /** After a failure the journal counts as unreliable for so long: runs notice an outage later than this. */
+    /**
+     * The journal counts as unreliable for this long after it recovers, because runs notice an outage later than the
+     * scheduler does.
+     */
     private static final Duration CALM_AFTER = Duration.ofSeconds(30);
 
     private static final int PATIENT_LOOKS = 4;
 
-    /** A write that takes so many looks is slow: nothing more is accepted behind it. */
+    /** A write that takes this many ticks counts as an outage, so further changes are refused. */
     private static final int SLOW_LOOKS = 6;
 
-    /** A write that takes so many looks is in doubt for whoever asked for it; one that failed is so sooner. */
+    /**
+     * After this many ticks, the requester is notified that the write's outcome is unknown. This happens sooner if the
+     * write fails.
+     */
     private static final int DOUBT_LOOKS = 16;
 
-    /** A journal that has nothing to write is asked whether it could, after so many looks. */
+    /** The number of ticks between health checks of an idle journal. */
     private static final int PROBE_LOOKS = 10;
 
     /**
-     * Events to be kept.
+     * Events to persist.
      *
-     * @param then what follows once they are
-     * @param asked whose change it is, or null
+     * @param then runs once they are committed
+     * @param asked the request that caused them, or null
      */
     record Write(List<JobEvent> events, Runnable then, JobScheduler.Change asked) {}
 
-    /** The pause before the next opening is over. */
+    /** The backoff before the next attempt to open the journal has elapsed. */
     record Reopen() implements JobScheduler.Internal {}
 
-    /** The journal has served for a while. */
+    /** The journal has been healthy for {@link #CALM_AFTER}. */
     record Calm() implements JobScheduler.Internal {}
 
-    /** What the database said when it was asked: empty where it serves. */
+    /** The result of a health check. The fault is empty if the database is healthy. */
     record Probed(String fault) implements JobScheduler.Internal {}
 
     /** Whether the journal that another scheduler took over is free again. */
@@ -88,7 +94,7 @@ final class JournalLink {
     private boolean free;
     private long fence;
     private boolean failing;
-    /** Whether the journal only does not answer, so far. */
+    /** Whether the current outage is only a slow write, with no error so far. */
     private boolean slow;
 
     private Reason why = Reason.NONE;
@@ -109,8 +115,9 @@ final class JournalLink {
     }
 
     /**
-     * Whether the journal may be opened now. One that another scheduler took over is left to it for as long as it tells that it is at
-     * work: it may be that of another cluster, and the two would take it from one another for ever.
+     * Whether the journal may be opened now. If another scheduler has taken it over, this one waits while the other
+     * keeps renewing its lease. The other may belong to a different cluster, and the two would otherwise take the
+     * journal from each other forever.
      */
     boolean mayOpen() {
         if (!ceded || free || !JournalProbe.useful(database)) {
@@ -126,7 +133,7 @@ final class JournalLink {
         try {
             return JournalProbe.keeper(database).isEmpty();
         } catch (SQLException e) {
-            // it is asked again
+            // The check is retried later.
             return false;
         }
     }
@@ -140,7 +147,7 @@ final class JournalLink {
         return context.getSystem().dispatchers().lookup(DispatcherSelector.blocking());
     }
 
-    /** @param held the fencing number that the scheduler holds, 0 where it begins */
+    /** @param held the scheduler's fencing number, or 0 at start-up */
     void open(long held, boolean holds) {
         state = State.OPENING;
         long known = ceded ? 0 : held;
@@ -157,12 +164,12 @@ final class JournalLink {
         return state == State.READY;
     }
 
-    /** Whether changes are taken: one that comes in the first moments of an outage waits for its end. */
+    /** Whether changes are accepted. A change that arrives in the first moments of an outage waits for recovery. */
     boolean accepting() {
         return !failing || looksWithout < PATIENT_LOOKS;
     }
 
-    /** Why no change is accepted, a sentence; empty while they are. */
+    /** Returns why changes are refused, or an empty reason while they are accepted. */
     Reason why() {
         return accepting() ? Reason.NONE : why;
     }
@@ -171,12 +178,12 @@ final class JournalLink {
         return sinceMs;
     }
 
-    /** Counts failures: another number later means that the journal failed in between. */
+    /** Returns the number of failures so far. Callers compare two readings to detect an outage in between. */
     int outages() {
         return outages;
     }
 
-    /** Whether it has served for a while. */
+    /** Whether the journal is up and has not failed recently. */
     boolean calm() {
         return calm && state != State.DOWN;
     }
@@ -190,9 +197,9 @@ final class JournalLink {
     }
 
     /**
-     * The journal is open: returns the write in doubt, or null.
+     * Marks the journal as open, and returns the write whose outcome was unknown, or null.
      *
-     * @param number the fencing number that was taken
+     * @param number the acquired fencing number
      */
     Write opened(long number) {
         failures = 0;
@@ -204,7 +211,7 @@ final class JournalLink {
         return served();
     }
 
-    /** The write under way is kept. */
+    /** Completes and returns the write in flight. */
     Write served() {
         Write done = write;
         write = null;
@@ -222,15 +229,15 @@ final class JournalLink {
         calm = true;
     }
 
-    /** Whether whoever asked for the write under way still waits for its answer. */
+    /** Whether the requester of the write in flight is still waiting for a reply. */
     boolean askedWaits() {
         return asked;
     }
 
     /**
-     * To be called every half second.
+     * Advances the timeouts. Call every half second.
      *
-     * @return who is to hear that nobody knows whether the change is kept, or null
+     * @return a request whose sender must now be notified that its outcome is unknown, or null
      */
     JobScheduler.Change look() {
         looks++;
@@ -260,7 +267,7 @@ final class JournalLink {
                 (fault, error) -> new Probed(error == null ? fault : "cannot be queried: " + error.getMessage()));
     }
 
-    /** The database does not serve although nothing was written: the journal is opened again, for as long as it takes. */
+    /** Handles a health check. If it failed, the journal is closed and reopened until the database recovers. */
     void onProbed(Probed probed) {
         probing = false;
         if (state == State.READY && !probed.fault().isEmpty()) {
@@ -291,7 +298,7 @@ final class JournalLink {
         timers.startSingleTimer(new Reopen(), Duration.ofMillis(pauseMs));
     }
 
-    /** Another node's scheduler is at work: this one waits until its own node ends, or takes over again. */
+    /** Yields to another node's scheduler. This one waits until its node shuts down or it can take over again. */
     void onTakenOver(String node) {
         context.unwatch(journal);
         context.stop(journal);
@@ -315,7 +322,10 @@ final class JournalLink {
         }
     }
 
-    /** What disk or network say, which tells more than what a database makes of it later; empty where they say nothing. */
+    /**
+     * Returns the message of an underlying I/O error, or an empty string. It is more informative than the database
+     * errors that follow it.
+     */
     private static String deviceSays(Throwable cause) {
         for (Throwable each = cause; each != null; each = each.getCause()) {
             if (each instanceof IOException && each.getMessage() != null) {
@@ -325,7 +335,7 @@ final class JournalLink {
         return "";
     }
 
-    /** What the innermost cause with a message says. */
+    /** Returns the message of the innermost cause that has one. */
     private static String reason(Throwable cause) {
         String said = "it ended";
         for (Throwable each = cause; each != null; each = each.getCause()) {
@@ -336,12 +346,12 @@ final class JournalLink {
         return said;
     }
 
-    /** What a change is told that cannot be made now. */
+    /** Returns the reply to a change that is refused during an outage. */
     JobAnswer.Refused refusal() {
         return refused("jobs cannot be changed since " + since() + ": " + why);
     }
 
-    /** What whoever waits for the write under way is told. */
+    /** Returns the reply to a change whose write has an unknown outcome. */
     JobAnswer.Refused doubt() {
         return refused("it is not known yet whether the change was stored, since " + since() + " " + why);
     }

@@ -9,11 +9,12 @@ import java.sql.Statement;
 import java.util.Properties;
 
 /**
- * Asks the journal's database whether it serves, so that an outage shows before somebody wants to change a job; and tells it
- * who keeps the journal, so that schedulers of two clusters notice one another. Blocks for a few seconds at most.
+ * Checks the health of the journal's database, so that an outage is detected before the next job change. Each check
+ * also renews a lease that names the journal's owner, so that schedulers of two clusters detect each other. Blocks for
+ * a few seconds at most.
  */
 final class JournalProbe {
-    /** The table that says who keeps the journal; it has one row. */
+    /** The single-row table that holds the lease. */
     static final String TABLE = "journal_keeper";
 
     static final String CREATE = "CREATE TABLE IF NOT EXISTS " + TABLE
@@ -21,7 +22,7 @@ final class JournalProbe {
 
     private static final int SECONDS = 3;
 
-    /** A keeper tells every 5 s; one that was silent for so long is gone. */
+    /** The lease expiry condition. The owner renews its lease every 5 s. */
     private static final String SILENT = "seen < now() - interval '20 seconds'";
 
     private static final String TELL =
@@ -31,16 +32,18 @@ final class JournalProbe {
 
     private JournalProbe() {}
 
-    /** Whether a database can go away while its node lives: a file in the node's folder is seen by whoever writes to it. */
+    /**
+     * Whether the database can fail independently of this node. Problems with a local file show up on the next write.
+     */
     static boolean useful(JobSettings.Database database) {
         return database.kind() == JobSettings.Database.Kind.POSTGRESQL;
     }
 
     /**
-     * What is wrong, or an empty text.
+     * Renews the lease. Returns a description of the failure, or an empty string on success.
      *
-     * @param fence of the scheduler that asks
-     * @param node where it is
+     * @param fence the calling scheduler's fencing number
+     * @param node its address
      */
     static String fault(JobSettings.Database database, long fence, String node) {
         try (Connection connection = connect(database);
@@ -53,7 +56,7 @@ final class JournalProbe {
         }
     }
 
-    /** The node whose scheduler keeps the journal; empty where none has told so lately. */
+    /** Returns the node that holds an unexpired lease, or an empty string if there is none. */
     static String keeper(JobSettings.Database database) throws SQLException {
         try (Connection connection = connect(database);
                 Statement ask = connection.createStatement();

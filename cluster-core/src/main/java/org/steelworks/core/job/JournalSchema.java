@@ -12,25 +12,25 @@ import org.steelworks.core.io.Resources;
 import org.steelworks.core.job.JobSettings.Database;
 
 /**
- * Creates the journal's tables where they are missing, from the scripts that the journal plugin ships. With PostgreSQL they are
- * in the first schema of the connection's search path (a URL's {@code currentSchema}), all of them or none; nodes that start
- * together wait for one another.
+ * Creates missing journal tables from the journal plugin's scripts. In PostgreSQL they are created atomically, in the
+ * first schema of the connection's search path (the URL's {@code currentSchema}). A lock serializes nodes that start at
+ * the same time.
  */
 public final class JournalSchema {
     private static final List<String> TABLES = List.of("event_journal", "event_tag", "snapshot");
 
-    /** Whoever creates the tables holds this lock of the database: "steel" in letters. */
+    /** The advisory lock held while the tables are created: "steel" in ASCII. */
     private static final long LOCK = 0x73_74_65_65_6CL;
 
-    /** What PostgreSQL answers while it starts, ends or has no connection left. */
+    /** The SQL states that PostgreSQL returns while it is starting, shutting down or out of connections. */
     private static final Set<String> BUSY = Set.of("57P01", "57P02", "57P03", "53300");
 
-    /** What connections that failed have in common: a class of SQL states. */
+    /** The SQL state class of connection failures. */
     private static final String NO_CONNECTION = "08";
 
     private JournalSchema() {}
 
-    /** Nobody answers where the database should be: it may be away for a while. */
+    /** Thrown if the database is unreachable, which may be temporary. */
     public static final class Away extends IllegalStateException {
         Away(String message, SQLException cause) {
             super(message, cause);
@@ -38,9 +38,9 @@ public final class JournalSchema {
     }
 
     /**
-     * Makes sure that the tables exist, and completes what an interrupted creation left. Blocks on the database.
+     * Ensures that the tables exist, and completes an interrupted creation. Blocks on the database.
      *
-     * @throws IllegalStateException saying which database failed and why; {@link Away} where it may be there later
+     * @throws IllegalStateException with the database and the cause, as an {@link Away} if the failure may be temporary
      */
     public static void ensure(Database database) {
         try (Connection connection =
@@ -123,8 +123,8 @@ public final class JournalSchema {
     }
 
     /**
-     * The script's statements such that each may be repeated, runs in a transaction, and creates its table or index where the
-     * connection looks for it.
+     * Splits a script into statements and rewrites them to be idempotent, to run in a transaction, and to use the
+     * connection's current schema.
      */
     static List<String> statements(String script) {
         List<String> statements = new ArrayList<>();

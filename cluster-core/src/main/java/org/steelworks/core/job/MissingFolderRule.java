@@ -1,18 +1,18 @@
 package org.steelworks.core.job;
 
 /**
- * Whether a training run may go on without its folder: where another control node began it, the files are there, and the run
- * would begin anew in an empty folder.
+ * Decides whether a training run may resume although its folder is missing. If another control node started the run,
+ * the files are on that node, and the run would restart from scratch in an empty folder.
  */
 final class MissingFolderRule {
     private MissingFolderRule() {}
 
     /**
-     * Why it may not, and what to do; empty where it may.
+     * Returns why the run cannot resume and how to fix it, or an empty string if it can.
      *
-     * @param folder that is missing
-     * @param step last one that the journal knows of
-     * @param sharedJournal whether other nodes may have had the run
+     * @param folder the missing folder
+     * @param step the last step in the journal
+     * @param sharedJournal whether the run may have been on another node
      */
     static String refusal(String folder, long step, boolean sharedJournal) {
         return sharedJournal && step > 0

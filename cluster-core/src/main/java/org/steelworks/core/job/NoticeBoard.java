@@ -10,20 +10,20 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.actor.typed.javadsl.Receive;
 import org.apache.pekko.actor.typed.receptionist.Receptionist;
 
-/** Repeats the scheduler's latest notice to everybody who registered under {@link JobScheduler#NOTICES}. */
+/** Periodically sends the scheduler's latest notice to all actors registered under {@link JobScheduler#NOTICES}. */
 final class NoticeBoard extends AbstractBehavior<NoticeBoard.Message> {
     private static final Duration EVERY = Duration.ofSeconds(5);
 
     sealed interface Message {}
 
-    /** From now on this is true. */
+    /** Replaces the current notice. */
     record Changed(SchedulerNotice notice) implements Message {}
 
     private record Readers(Set<ActorRef<SchedulerNotice>> now) implements Message {}
 
     private record Repeat() implements Message {}
 
-    /** Null before the first. */
+    /** Null until the first notice arrives. */
     private SchedulerNotice notice;
 
     private Set<ActorRef<SchedulerNotice>> readers = Set.of();

@@ -10,37 +10,38 @@ import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
 
 /**
- * Who starts next, and why the others do not. Higher priority first, then in order of submission; nobody overtakes a job
- * that only waits for workers to become free, but a job that the cluster is too small for holds up nobody.
+ * Decides which queued jobs start, and why the others wait. Jobs are ordered by priority and then by submission. No job
+ * overtakes one that is only waiting for free workers, but a job that is too large for the cluster does not block the
+ * queue.
  */
 final class QueueRule {
     private QueueRule() {}
 
     /**
-     * A job that waits.
+     * A queued job.
      *
-     * @param minWorkers workers it needs to start, 0 where it needs no device
+     * @param minWorkers the workers needed to start, or 0 if the job needs no device
      * @param owner may be null
      */
     record Waiting(JobId job, int priority, long order, int minWorkers, int maxWorkers, JobOwner owner) {}
 
     /**
-     * What there is to give.
+     * The cluster's capacity.
      *
-     * @param workers workers of the cluster
-     * @param free those that no run has
-     * @param running runs now
-     * @param maxRunning runs allowed
+     * @param workers the total number of workers
+     * @param free the workers not assigned to a run
+     * @param running the current number of runs
+     * @param maxRunning the maximum number of runs
      */
     record Capacity(int workers, int free, int running, int maxRunning) {}
 
-    /** A job that starts now with so many workers. */
+    /** The number of workers granted to a job. */
     record Grant(JobId job, int workers) {}
 
-    /** Jobs to start, and for all the others a sentence. */
+    /** The jobs to start, and the reason why each other job waits. */
     record Decision(List<Grant> grants, Map<JobId, Reason> reasons) {}
 
-    /** @param shares what owners have; grants are added */
+    /** @param shares the workers in use per owner. New grants are added to it */
     static Decision decide(List<Waiting> queue, Capacity capacity, Shares shares) {
         List<Waiting> ordered = new ArrayList<>(queue);
         ordered.sort(Comparator.comparingInt(Waiting::priority).reversed().thenComparingLong(Waiting::order));
@@ -77,18 +78,18 @@ final class QueueRule {
     /**
      * A run that could use more workers.
      *
-     * @param workers that it has
+     * @param workers its current number of workers
      * @param owner may be null
      */
     record Running(JobId job, int priority, long order, int workers, int maxWorkers, JobOwner owner) {}
 
     /**
-     * Who gets the workers that are free once nobody waits for any: runs in the order of their start in the queue, each up to
-     * its maximum.
+     * Gives free workers to running jobs if no queued job is waiting for them. Runs are served in queue order, each up
+     * to its maximum.
      *
-     * @param decision about the queue
-     * @param shares what owners have after it
-     * @return the workers that each has then
+     * @param decision the result of {@link #decide}
+     * @param shares the workers in use per owner after that decision
+     * @return the new total for each run that grows
      */
     static List<Grant> widen(
             List<Running> runs, Decision decision, List<Waiting> queue, Capacity capacity, Shares shares) {

@@ -16,10 +16,11 @@ import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.recipe.RecipeException;
 
 /**
- * The result of reading a recipe. Reading waits for disks and child processes, so it has its own threads and never runs in an actor.
+ * The result of reading a recipe. Reading blocks on disks and child processes, so it uses its own threads and never
+ * runs in an actor.
  *
- * @param recipe null if it was refused
- * @param refusal null if it was read
+ * @param recipe null on failure
+ * @param refusal the error message, or null on success
  */
 record RecipeReading(Recipe recipe, String refusal) {
     private static final int MAX_THREADS = 64;
@@ -38,7 +39,7 @@ record RecipeReading(Recipe recipe, String refusal) {
         return pool;
     }
 
-    /** Starts to read. Every failure becomes a refusal of the recipe with that name. */
+    /** Reads a recipe asynchronously. Any failure becomes a refusal, in which {@code name} identifies the recipe. */
     static void start(String name, Futures.Blocking<Recipe> read, Consumer<RecipeReading> then) {
         var unused = Futures.supply(THREADS, read)
                 .handle((recipe, failure) ->

@@ -8,12 +8,12 @@ import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.recipe.RecipeReader;
 
 /**
- * A recipe to read. It can be copied to another process.
+ * A recipe to read, in a form that can be sent to another process.
  *
- * @param name what messages call it
- * @param folder against which relative paths are resolved
- * @param options as of {@link Overrides}
- * @param runRecipe that of the job whose run it continues, and whose commits of hub models it keeps; or null
+ * @param name the recipe's name in error messages
+ * @param folder the base for relative paths
+ * @param options {@code key=value} pairs, as in {@link Overrides}
+ * @param runRecipe the recipe of the job being continued, whose pinned hub commits are reused, or null
  * @param runDir the folder of that job, or null
  */
 public record RecipeSource(

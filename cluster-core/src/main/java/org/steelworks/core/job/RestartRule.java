@@ -3,8 +3,8 @@ package org.steelworks.core.job;
 import java.time.Duration;
 
 /**
- * Whether a run that ended without a result is started again. An end while the journal failed does not count: the run needs
- * the same database, and no other worker would do better.
+ * Decides whether to restart a run that ended without a result. A crash during a journal outage does not count towards
+ * the limit, because the run depends on the same database and would fail on any worker.
  */
 final class RestartRule {
     private static final int MAX_DOUBLINGS = 10;
@@ -12,23 +12,23 @@ final class RestartRule {
     private RestartRule() {}
 
     /**
-     * What to do.
+     * The outcome of the rule.
      *
-     * @param restarts without progress, this one included
-     * @param giveUp whether the job fails instead
+     * @param restarts the restarts without progress, including this one
+     * @param giveUp whether the job fails instead of restarting
      */
     record Decision(int restarts, boolean giveUp) {}
 
     /**
-     * @param before restarts since the run last got further
-     * @param allowed of them
+     * @param before the restarts since the run last made progress
+     * @param allowed the maximum number of such restarts
      */
     static Decision decide(int before, boolean journalFailed, int allowed) {
         int restarts = journalFailed ? before : before + 1;
         return new Decision(restarts, restarts > allowed);
     }
 
-    /** How long the {@code restarts}th restart waits. */
+    /** Returns the backoff before restart number {@code restarts}. */
     static Duration pause(int restarts, Duration first) {
         return first.multipliedBy(1L << Math.max(0, Math.min(restarts - 1, MAX_DOUBLINGS)));
     }

@@ -5,15 +5,18 @@ import java.util.List;
 import org.steelworks.core.job.JobAnswer.Cause;
 import org.steelworks.core.recipe.Recipe;
 
-/** Whether a job may go on under another text of its recipe: with other workers or folders, but not other hyperparameters. */
+/**
+ * Decides whether a job may continue with a revised recipe. Workers and folders may change, but hyperparameters may
+ * not.
+ */
 final class ReviseRule {
     private ReviseRule() {}
 
     /**
-     * Decides.
+     * Decides on a revision.
      *
-     * @param recipe of the other text
-     * @param differences of its fixed keys from the job's, a sentence each
+     * @param recipe the revised recipe
+     * @param differences one message for each fixed key that differs from the job's
      */
     static ChangeRule.Outcome decide(
             JobTable table, Job job, JobScheduler.Revise revise, Recipe recipe, List<String> differences, long nowMs) {

@@ -4,7 +4,7 @@ import java.util.List;
 import java.util.Map;
 import org.apache.pekko.actor.typed.ActorRef;
 
-/** What the job scheduler asks of a run. Local messages; a repeated one changes nothing, or is refused for what it repeats. */
+/** A local message from the job scheduler to a run. A repeated command has no effect or is rejected as a duplicate. */
 public sealed interface RunCommand {
     /** Whether it asks the run to end with {@link RunUpdate.Stopped}. */
     static boolean isEnd(RunCommand command) {
@@ -15,26 +15,26 @@ public sealed interface RunCommand {
     record Stop() implements RunCommand {}
 
     /**
-     * Save a checkpoint and end with {@link RunUpdate.Stopped}: this node is about to end, the next scheduler goes on with
-     * the run at once.
+     * Save a checkpoint and end with {@link RunUpdate.Stopped}, because this node is shutting down. The next scheduler
+     * resumes the run at once.
      */
     record Suspend() implements RunCommand {}
 
-    /** Go on with so many workers from the next generation. */
+    /** Use this many workers from the next generation on. */
     record Scale(int workers) implements RunCommand {}
 
-    /** Change the data as soon as may be. */
+    /** Change the training data as soon as possible. */
     sealed interface ChangeData extends RunCommand {
-        /** Who hears that it is durable, or why not. */
+        /** Receives a confirmation once the change is durable, or a refusal. */
         ActorRef<JobAnswer> replyTo();
     }
 
     /**
-     * Train these shards too.
+     * Add these shards to the training data.
      *
-     * @param paths absolute shard files or folders of them
-     * @param set which shard set they are for, its number or path; null where the run has only one
-     * @param replyTo hears {@link JobAnswer.DataAdded}
+     * @param paths absolute paths of shard files or folders
+     * @param set the index or path of the target shard set, or null if the run has only one
+     * @param replyTo receives {@link JobAnswer.DataAdded}
      */
     record AddData(List<String> paths, String set, ActorRef<JobAnswer> replyTo) implements ChangeData {
         public AddData {
@@ -43,10 +43,10 @@ public sealed interface RunCommand {
     }
 
     /**
-     * Draw samples from the sets with these weights.
+     * Change the mixture weights.
      *
-     * @param weights by number or path of a set; one that is not named keeps its weight
-     * @param replyTo hears {@link JobAnswer.DataMixed}
+     * @param weights keyed by a set's index or path. Other sets keep their weights
+     * @param replyTo receives {@link JobAnswer.DataMixed}
      */
     record MixData(Map<String, Double> weights, ActorRef<JobAnswer> replyTo) implements ChangeData {
         public MixData {

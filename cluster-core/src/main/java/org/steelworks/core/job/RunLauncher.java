@@ -8,19 +8,19 @@ import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.recipe.RecipeReader;
 
 /**
- * Makes the behaviour that runs a job: what each kind of run does is known to the composition root alone. The job
- * scheduler spawns it as its child, on the dispatcher for what blocks. When it ends or fails without a final {@link RunUpdate} it is launched again with
- * {@code resume}, a bounded number of times.
+ * Creates the behaviour that runs a job, so that only the composition root depends on the job kinds. The scheduler
+ * spawns it as a child on the blocking dispatcher. If it terminates without a final {@link RunUpdate}, it is relaunched
+ * with {@code resume}, a limited number of times.
  */
 @FunctionalInterface
 public interface RunLauncher {
     Behavior<RunCommand> launch(RunRequest request);
 
     /**
-     * Checks that a job's recipe still leads only to the inputs that it was accepted with. It is called before the recipe is read,
-     * on a thread that may block.
+     * Checks that a job's recipe still resolves only to the inputs that it was accepted with. Called before the recipe
+     * is read, on a thread that may block.
      *
-     * @throws IOException if it leads to anything else
+     * @throws IOException if it resolves to anything else
      */
     default void requireInputs(String recipe, Path dir, JobOwner owner, JobInputs inputs) throws IOException {}
 
@@ -34,7 +34,7 @@ public interface RunLauncher {
         return request.run().get();
     }
 
-    /** Makes the behaviour that changes the data of a job which has no run at present: it answers once and ends. */
+    /** Creates the behaviour that changes the data of a job without an active run. It replies once and stops. */
     default Behavior<Void> changeData(DataRequest request) {
         return Behaviors.setup(context -> {
             request.asked()

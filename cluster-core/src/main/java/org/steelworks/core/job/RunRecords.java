@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.function.Consumer;
 import org.steelworks.core.id.JobId;
 
-/** What runs have done that the journal does not know yet. */
+/** Creates the journal events for run progress that has not been recorded yet. */
 record RunRecords(Runs runs, Clock clock) {
 
     /** The write for one run whose generation or lost steps the journal lacks, or null if there is none. */
@@ -40,7 +40,7 @@ record RunRecords(Runs runs, Clock clock) {
         return null;
     }
 
-    /** A first step for each job that is only known to start. */
+    /** Returns a Running event for each STARTING job whose run has reported progress. */
     List<JobEvent> firstSteps(JobTable table) {
         List<JobEvent> events = new ArrayList<>();
         for (JobId id : runs.living()) {
@@ -51,7 +51,7 @@ record RunRecords(Runs runs, Clock clock) {
                 continue;
             }
             if (progress != null) {
-                // how many steps epochs take, only the run knows
+                // If the recipe sets epochs, only the run can compute the number of steps.
                 long steps = job.steps() == 0 ? progress.steps() : 0;
                 events.add(new JobEvent.Running(
                         table.fence(), clock.millis(), id.value(), progress.step(), progress.generation(), steps));
@@ -64,9 +64,10 @@ record RunRecords(Runs runs, Clock clock) {
     }
 
     /**
-     * How a run ended while its node ends: a job that nobody stopped stays active, and is only known to be further.
+     * Returns the event for a run that ended during node shutdown. A job that was only suspended stays active, and just
+     * its progress is recorded.
      *
-     * @return null where the journal knows enough
+     * @return null if the journal is up to date
      */
     JobEvent suspended(JobTable table, Job job, RunUpdate result) {
         if (!(result instanceof RunUpdate.Stopped stopped) || job.state() == JobState.STOPPING) {
@@ -78,7 +79,7 @@ record RunRecords(Runs runs, Clock clock) {
                 : null;
     }
 
-    /** How a run ended that has a result. */
+    /** Returns the event for a run's final result. */
     JobEvent end(JobTable table, JobId job, RunUpdate result) {
         String id = job.value();
         long now = clock.millis();

@@ -6,20 +6,19 @@ import org.steelworks.core.id.JobId;
 import org.steelworks.core.recipe.Recipe;
 
 /**
- * What a run needs to start.
+ * The parameters for starting a run.
  *
- * @param job whose run it is
- * @param recipe the run and its resolved text
- * @param dir folder of its files; may not exist yet
- * @param resume whether the job ran before: go on from what is in {@code dir}
- * @param workers how many workers it was granted, 0 for kinds that need no device
- * @param fence fencing number of the scheduler; the run puts it into all it writes and refuses older ones
- * @param replyTo where its updates go
- * @param jobs the scheduler that starts it
- * @param newChapter whether it may go on with workers whose fingerprint differs from those before: said at each launch after
- *     such a resume until a step has been recorded
+ * @param recipe the run's specification and resolved text
+ * @param dir the run folder, which may not exist yet
+ * @param resume whether the job ran before and should resume from {@code dir}
+ * @param workers the number of workers granted, or 0 for kinds that need no device
+ * @param fence the scheduler's fencing number. The run includes it in all writes and rejects lower ones
+ * @param replyTo receives the run's updates
+ * @param jobs the scheduler that starts the run
+ * @param newChapter whether the run may continue on workers with a different fingerprint. After such a resume, it is
+ *     set on every launch until a step is recorded
  * @param confined see {@link JobOwner#confined}
- * @param inputs all that the job may use; null: no limit
+ * @param inputs the inputs that the job may use, or null for no restriction
  */
 public record RunRequest(
         JobId job,
@@ -33,7 +32,7 @@ public record RunRequest(
         boolean newChapter,
         boolean confined,
         JobInputs inputs) {
-    /** The run of a job that may use any file. */
+    /** Creates a request with no restriction on inputs. */
     public RunRequest(
             JobId job,
             Recipe recipe,

@@ -4,7 +4,7 @@ import org.apache.pekko.actor.typed.ActorRef;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
 
-/** The run of an active job as the scheduler sees it now: its actor, its latest progress, how it ended, its restarts. */
+/** The scheduler's state for an active job's run: its actor, latest progress, result and restart count. */
 final class RunSlot {
     private final long number;
     private final int restarts;
@@ -26,15 +26,15 @@ final class RunSlot {
     /**
      * The run ended without a result.
      *
-     * @param outages of the journal so far
-     * @param journalFailed whether it failed just then
+     * @param outages the number of journal outages at that time
+     * @param journalFailed whether the journal was down or had just failed
      */
     record Crash(String cause, int outages, boolean journalFailed) {}
 
     /**
-     * @param number no other run of this scheduler has it
-     * @param minWorkers workers that it waits for before its first step
-     * @param actor null where it could not be started
+     * @param number unique among this scheduler's runs
+     * @param minWorkers the workers that the run waits for before its first step
+     * @param actor null if the run could not be started
      */
     RunSlot(
             long number,
@@ -67,12 +67,12 @@ final class RunSlot {
         return updates;
     }
 
-    /** Whether the run goes on. */
+    /** Whether the run has neither finished nor crashed. */
     boolean lives() {
         return result == null && crash == null;
     }
 
-    /** Keeps an update until it is asked for. */
+    /** Stores an update from the run. */
     void updated(RunUpdate update) {
         if (update instanceof RunUpdate.Progress next) {
             progress = next;
@@ -106,7 +106,7 @@ final class RunSlot {
         return crash;
     }
 
-    /** The pause before its restart is over. */
+    /** Marks the restart backoff as elapsed. */
     void makeRestartDue() {
         restartDue = true;
     }
@@ -120,12 +120,12 @@ final class RunSlot {
         return progress;
     }
 
-    /** How far a cleaning is, null before that is known and of all other runs. */
+    /** Returns the latest progress of a unit-based job such as preprocessing, or null if none was reported. */
     RunUpdate.Cleaned cleaned() {
         return cleaned;
     }
 
-    /** Why no step comes, empty while steps come. */
+    /** Returns why the run is not advancing, or an empty reason if it is. */
     Reason waiting() {
         return waiting;
     }
@@ -137,7 +137,10 @@ final class RunSlot {
         return progress == null ? stepAtRestart : progress.step();
     }
 
-    /** The step to show. It is below {@code journalled} only if the run has said where it continues from. */
+    /**
+     * Returns the step to display. It is below {@code journalled} only if the run has reported the step from which it
+     * resumes.
+     */
     long shownStep(long journalled) {
         if (continuesFrom >= 0) {
             return continuesFrom;
@@ -159,7 +162,7 @@ final class RunSlot {
         unrecordedLostSteps -= steps;
     }
 
-    /** Restarts since the run last got further than where it had ended before. */
+    /** Returns the number of restarts since the run last advanced beyond its previous step. */
     int restartsWithoutProgress() {
         return step() > stepAtRestart ? 0 : restarts;
     }

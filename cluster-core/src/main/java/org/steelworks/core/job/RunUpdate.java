@@ -4,8 +4,8 @@ import java.util.List;
 import org.steelworks.core.reason.Reason;
 
 /**
- * What a run tells the job scheduler. Local messages, in order. After {@link Finished}, {@link Failed} or {@link Stopped}
- * the run has nothing left to do: the scheduler stops its actor.
+ * A local, ordered message from a run to the job scheduler. {@link Finished}, {@link Failed} and {@link Stopped} are
+ * final, and the scheduler then stops the run's actor.
  */
 public sealed interface RunUpdate {
     /** A stable step. */
@@ -13,10 +13,10 @@ public sealed interface RunUpdate {
             implements RunUpdate {}
 
     /**
-     * A cleaning, or other work that is shared out in units, is so far.
+     * The progress of preprocessing or of other work that is divided into units.
      *
-     * @param cleaning null for other work
-     * @param sentence how far, for people; empty where the numbers say it
+     * @param cleaning the preprocessing statistics, or null for other work
+     * @param sentence a user-facing progress message, or empty if the numbers suffice
      */
     record Cleaned(long unitsDone, long unitsTotal, JobView.Cleaning cleaning, Reason sentence) implements RunUpdate {}
 
@@ -31,7 +31,7 @@ public sealed interface RunUpdate {
     /** The run continues from {@code step}: from its ledger when a coordinator starts, or from a checkpoint, which loses steps. */
     record Continues(long step, long lostSteps) implements RunUpdate {}
 
-    /** Why no step comes at present, a sentence; empty once it goes on. */
+    /** Why the run is not advancing. An empty cause means that it has resumed. */
     record Waiting(Reason cause) implements RunUpdate {
         public Waiting(String text) {
             this(Reason.plain(text));
@@ -46,7 +46,7 @@ public sealed interface RunUpdate {
     /** Everything is done; {@code step} is the last one. */
     record Finished(long step) implements RunUpdate {}
 
-    /** The run gave up; {@code cause} says what, where and why. */
+    /** The run failed. */
     record Failed(long step, Reason cause) implements RunUpdate {
         public Failed(long step, String text) {
             this(step, Reason.plain(text));

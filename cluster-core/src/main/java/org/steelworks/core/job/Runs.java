@@ -19,11 +19,11 @@ import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.recipe.RecipeReader;
 
 /**
- * The runs of active jobs: starts them as children of the scheduler, passes commands on, keeps how they ended until that is
- * in the journal. A job's next run starts once the actor of the one before has ended.
+ * Manages the runs of active jobs. It spawns them as children of the scheduler, forwards commands, and keeps their
+ * results until those are journalled. A job's next run starts once the previous run's actor has terminated.
  */
 final class Runs {
-    /** Something a run told. */
+    /** An update from a run. */
     record Updated(JobId job, long run, RunUpdate update) implements JobScheduler.Internal {}
 
     static final String RECIPE = "recipe.resolved.yaml";
@@ -36,7 +36,7 @@ final class Runs {
     private final Map<ActorRef<?>, JobId> actors = new HashMap<>();
     private long numbers;
 
-    /** @param sharedJournal whether runs of before may have been on another node */
+    /** @param sharedJournal whether earlier runs may have been on another node */
     Runs(
             ActorContext<JobScheduler.Command> context,
             RecipeReader recipes,
@@ -49,11 +49,11 @@ final class Runs {
     }
 
     /**
-     * Starts the run of a job. A recipe that can no longer be read comes back as {@link RunUpdate.Failed}, and so does a run
-     * whose files are on another node.
+     * Starts a job's run. It reports {@link RunUpdate.Failed} if the recipe is no longer readable or the run's files
+     * are on another node.
      *
-     * @param resume whether the folder may hold an earlier part of it
-     * @param restarts how often it was started again without getting further than {@code stepBefore}
+     * @param resume whether the folder may contain earlier progress
+     * @param restarts the number of restarts without progress beyond {@code stepBefore}
      */
     void launch(Job job, long fence, boolean resume, int restarts, long stepBefore) {
         ActorRef<JobScheduler.Command> self = context.getSelf();
@@ -135,7 +135,7 @@ final class Runs {
         return launcher.read(new RecipeSource(job.recipe(), RECIPE, job.dir(), options), recipes);
     }
 
-    /** The job's recipe; a job that was scaled below {@code cluster.workers.min} waits for no more workers than it may have. */
+    /** Reads the job's recipe, and lowers {@code cluster.workers.min} if the job was scaled below it. */
     private Recipe recipe(Job job) throws IOException {
         Recipe recipe = storedRecipe(job);
         return !job.trains() || recipe.spec().cluster().minWorkers() <= job.minWorkers()
@@ -143,7 +143,9 @@ final class Runs {
                 : read(job, List.of("cluster.workers.min=" + job.minWorkers()));
     }
 
-    /** Changes the data of a job: its run does where there is one. A recipe that can no longer be read is answered as a refusal. */
+    /**
+     * Changes a job's data, through its run if it has one. The request is refused if the recipe is no longer readable.
+     */
     void changeData(Job job, long fence, RunCommand.ChangeData asked) {
         RunSlot slot = slots.get(job.id());
         if (slot != null && slot.lives()) {
@@ -169,7 +171,7 @@ final class Runs {
         return actors.containsValue(job);
     }
 
-    /** Jobs whose run goes on. */
+    /** Returns the jobs whose run is alive. */
     List<JobId> living() {
         return slots.keySet().stream().filter(job -> slots.get(job).lives()).toList();
     }
@@ -186,7 +188,7 @@ final class Runs {
         }
     }
 
-    /** Takes an update in; null where it is of a run that is over. */
+    /** Applies an update and returns the run's slot, or null if that run has already ended. */
     RunSlot updated(Updated updated) {
         RunSlot slot = slots.get(updated.job());
         if (slot == null || slot.number() != updated.run() || !slot.lives()) {
@@ -200,9 +202,9 @@ final class Runs {
     }
 
     /**
-     * An actor ended.
+     * Handles the termination of an actor.
      *
-     * @return the job whose run ended by that without a result, or null
+     * @return the job whose run thereby ended without a result, or null
      */
     JobId ended(ActorRef<?> actor) {
         JobId job = actors.remove(actor);
@@ -210,7 +212,7 @@ final class Runs {
         return slot != null && slot.lives() && slot.actor().equals(actor) ? job : null;
     }
 
-    /** The run of a job is history. */
+    /** Stops and removes a job's run. */
     void forget(JobId job) {
         RunSlot slot = slots.remove(job);
         if (slot != null) {

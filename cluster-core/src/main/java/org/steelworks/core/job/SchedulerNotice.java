@@ -3,12 +3,12 @@ package org.steelworks.core.job;
 import org.steelworks.core.reason.Reason;
 
 /**
- * Whether jobs can be changed, told every 5 s and at each change to all who registered under {@link JobScheduler#NOTICES}.
- * Whoever hears none for 15 s has no job scheduler in its cluster.
+ * Reports whether jobs can be changed. Sent every 5 s and on each change to all actors registered under
+ * {@link JobScheduler#NOTICES}. No notice for 15 s means that the cluster has no job scheduler.
  *
- * @param node on which the scheduler lives: its address
- * @param accepting whether submits, stops and other changes are taken now; jobs can be read either way
- * @param reason why not, a sentence; empty while they are
- * @param sinceMs wall-clock time since when it is so
+ * @param node the address of the scheduler's node
+ * @param accepting whether submissions, stops and other changes are accepted. Jobs can be read either way
+ * @param reason why changes are refused, or empty
+ * @param sinceMs the wall-clock time at which this state began
  */
 public record SchedulerNotice(String node, boolean accepting, Reason reason, long sinceMs) implements JobMessage {}

@@ -3,7 +3,7 @@ package org.steelworks.core.job;
 import java.util.HashMap;
 import java.util.Map;
 
-/** Workers that the runs of each owner have together. Owners may be null: nobody who is limited. */
+/** Counts the workers in use per owner, to enforce quotas. A null owner has no quota. */
 final class Shares {
     private final Map<String, Integer> taken = new HashMap<>();
 
@@ -14,7 +14,7 @@ final class Shares {
         return this;
     }
 
-    /** How many more the owner may have. */
+    /** Returns how many more workers the owner may use. */
     int left(JobOwner owner) {
         return owner == null || owner.workers() == 0
                 ? Integer.MAX_VALUE

@@ -1,8 +1,9 @@
 package org.steelworks.core.job;
 
 /**
- * Keeps a job whose start crashes the control node from doing so after every restart. A crashing node cannot write anything, so each
- * start is counted in the journal before it begins. The count is taken back while the start is harmless.
+ * Prevents a crash loop if starting a job crashes the control node. A crashing node cannot write anything, so each
+ * start is counted in the journal beforehand. The increment is undone while the run is only waiting, and on an orderly
+ * shutdown.
  */
 final class StartRule {
     private static final int MAX_INTERRUPTED = 3;

@@ -11,7 +11,7 @@ import org.steelworks.core.job.JobAnswer.Cause;
 import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.spec.RunKind;
 
-/** Whether a submit makes a job, repeats one, or is refused. */
+/** Decides whether a submission creates a job, duplicates an earlier one, or is rejected. */
 final class SubmitRule {
     private static final int MAX_NAME = 200;
     private static final int MAX_KEY = 200;
@@ -20,15 +20,18 @@ final class SubmitRule {
 
     sealed interface Outcome {}
 
-    /** A new job; the event lacks nothing. */
+    /** A new job, with its event ready to be journalled. */
     record New(JobEvent.Submitted event) implements Outcome {}
 
-    /** The same was submitted before. */
+    /** A duplicate of an earlier submission. */
     record Repeated(JobId job) implements Outcome {}
 
     record Refuse(JobAnswer.Refused answer) implements Outcome {}
 
-    /** Looks at a submit before its recipe is read: repeated, refused, or null where the recipe decides. */
+    /**
+     * Runs the checks that do not need the parsed recipe. Returns null if the submission is neither a duplicate nor
+     * rejected.
+     */
     static Outcome beforeRecipe(JobTable table, JobScheduler.Submit submit, JobSettings settings) {
         JobTable.Submission earlier = table.submission(submit.clientKey());
         if (earlier != null) {
@@ -57,8 +60,8 @@ final class SubmitRule {
     }
 
     /**
-     * Whether a submit asks for just that job. Its digest differs nevertheless where it came through another control node, for the
-     * folder that relative paths would count from is that node's.
+     * Whether a submission is equivalent to this job. Its digest may still differ if it came through another control
+     * node, because the digest includes that node's base folder for relative paths.
      */
     static boolean repeats(Job job, JobScheduler.Submit submit, String resolvedYaml, JobSettings settings) {
         String dir = submit.dir() == null
@@ -74,7 +77,7 @@ final class SubmitRule {
         return submit.name() == null || submit.name().isBlank() ? id.value() : submit.name();
     }
 
-    /** Decides once the recipe is known to be good. */
+    /** Decides on a submission whose recipe is valid. */
     static Outcome withRecipe(
             JobTable table, JobScheduler.Submit submit, Recipe recipe, JobSettings settings, long fence, long nowMs) {
         RunKind kind = recipe.spec().kind();
@@ -120,14 +123,14 @@ final class SubmitRule {
                 submit.inputs()));
     }
 
-    /** Workers without which it, or a stage of it, cannot run. */
+    /** Returns the minimum number of workers for a recipe, or for its most demanding stage. */
     private static int needed(Recipe recipe) {
         return recipe.spec().kind().trains()
                 ? recipe.spec().cluster().minWorkers()
                 : recipe.stages().stream().mapToInt(SubmitRule::needed).max().orElse(0);
     }
 
-    /** Whether the owner's token allows no such job now, or never; else null. */
+    /** Returns a refusal if the job exceeds the worker or job quota of the owner's token, otherwise null. */
     private static Refuse beyondShare(JobTable table, JobOwner owner, int minWorkers) {
         if (owner == null) {
             return null;

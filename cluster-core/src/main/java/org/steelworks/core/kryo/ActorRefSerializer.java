@@ -7,7 +7,7 @@ import com.esotericsoftware.kryo.io.Output;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorRefResolver;
 
-/** Writes an actor reference as its full path; it is resolved where it is read. */
+/** Serializes an actor reference as its full path, which the receiver resolves. */
 final class ActorRefSerializer extends Serializer<ActorRef<?>> {
     private final ActorRefResolver resolver;
 

@@ -6,7 +6,7 @@ import com.esotericsoftware.kryo.io.Input;
 import com.esotericsoftware.kryo.io.Output;
 import java.util.BitSet;
 
-/** A bit set as its words; a lying length is refused before memory is reserved. */
+/** Serializes a bit set as 64-bit words. An invalid length is rejected before memory is allocated. */
 final class BitSetWords extends Serializer<BitSet> {
     @Override
     public void write(Kryo kryo, Output output, BitSet bits) {

@@ -5,7 +5,7 @@ import com.esotericsoftware.kryo.Serializer;
 import com.esotericsoftware.kryo.io.Input;
 import com.esotericsoftware.kryo.io.Output;
 
-/** One byte per element; Kryo's own serializer takes memory for the announced length before it reads. */
+/** Writes one byte per element. Replaces Kryo's serializer, which allocates the declared length without checking it. */
 final class BooleanArraySerializer extends Serializer<boolean[]> {
     BooleanArraySerializer() {
         super(true);

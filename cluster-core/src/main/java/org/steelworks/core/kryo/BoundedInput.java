@@ -4,15 +4,15 @@ import com.esotericsoftware.kryo.KryoException;
 import com.esotericsoftware.kryo.io.Input;
 
 /**
- * Reads one byte array and compares every announced length with the bytes that are left before anything is allocated:
- * Kryo's own input allocates first.
+ * An input that checks every declared length against the remaining bytes before it allocates. Kryo's own input
+ * allocates first.
  */
 final class BoundedInput extends Input {
     BoundedInput(byte[] bytes) {
         super(bytes);
     }
 
-    /** Refuses {@code count} elements of at least {@code leastBytes} each if the rest of the input cannot hold them. */
+    /** Throws if the remaining input cannot hold {@code count} elements of at least {@code leastBytes} each. */
     void requireElements(int count, int leastBytes) {
         if (count < 0 || (long) count * leastBytes > remaining()) {
             throw new KryoException("length " + count + " at byte " + position() + " needs " + leastBytes

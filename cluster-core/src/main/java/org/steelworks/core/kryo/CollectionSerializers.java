@@ -14,9 +14,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** Every list, set and map of the JDK, written by content and read as an unmodifiable one in the same order. */
+/** Serializes any list, set or map by content, and reads it back as an unmodifiable collection in the same order. */
 final class CollectionSerializers {
-    /** A lying length must not reserve memory: beyond this many elements a collection grows as they arrive. */
+    /** Caps the initial capacity, so that a corrupt length cannot cause a large allocation. */
     private static final int RESERVED = 64;
 
     private CollectionSerializers() {}

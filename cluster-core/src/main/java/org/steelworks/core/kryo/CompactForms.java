@@ -13,8 +13,8 @@ import org.steelworks.core.digest.Digest128;
 import org.steelworks.core.ledger.ShardEntry;
 
 /**
- * Forms of the values of which one message may carry a hundred thousand, one for each bucket of a model or each shard of a
- * corpus: smaller than what Kryo makes of a record, and written and read without reflection.
+ * Custom serializers for values that can occur a hundred thousand times in one message, once per bucket or shard. They
+ * are more compact than Kryo's record encoding and use no reflection.
  */
 final class CompactForms {
     private static final Map<Class<?>, Serializer<?>> FORMS = Map.of(
@@ -22,7 +22,7 @@ final class CompactForms {
 
     private CompactForms() {}
 
-    /** The form of a class, or null where it is written as any other record. All forms are without state. */
+    /** Returns the stateless serializer for a class, or null if the class uses the default record encoding. */
     static Serializer<?> of(Class<?> type) {
         return FORMS.get(type);
     }

@@ -10,7 +10,7 @@ import org.steelworks.core.id.RunId;
 import org.steelworks.core.id.WorkerId;
 import org.steelworks.core.leaf.LeafRange;
 
-/** Values that messages of every module carry. */
+/** Registers the value types that messages of all modules share. */
 public final class CoreVocabulary implements KryoVocabulary {
     @Override
     public int firstId() {

@@ -8,8 +8,8 @@ import java.util.Map;
 import java.util.ServiceLoader;
 
 /**
- * Which class has which id on the wire. Ids below {@link #FIRST_ID} belong to Kryo's primitives and to the JDK types
- * that {@link WireKryo} knows. Immutable; two processes understand each other when their entries agree.
+ * Maps classes to wire IDs. IDs below {@link #FIRST_ID} are reserved for Kryo's primitives and the JDK types that
+ * {@link WireKryo} registers. Two processes are compatible if their entries agree. Immutable.
  */
 public final class KryoRegistry {
     /** First id of our own classes. */
@@ -24,9 +24,9 @@ public final class KryoRegistry {
     }
 
     /**
-     * One class of the wire.
+     * A registered class.
      *
-     * @param id fixed for ever
+     * @param id the wire ID, which must never change
      * @param type a record or an enum
      */
     public record Entry(int id, Class<?> type) {}
@@ -57,7 +57,7 @@ public final class KryoRegistry {
         return new KryoRegistry(entries);
     }
 
-    /** In order of id. */
+    /** Returns the entries, sorted by ID. */
     public List<Entry> entries() {
         return entries;
     }

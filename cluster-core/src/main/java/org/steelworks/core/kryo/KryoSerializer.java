@@ -14,15 +14,15 @@ import org.apache.pekko.serialization.SerializerWithStringManifest;
 import org.steelworks.core.kryo.WireRefusedException.Reason;
 
 /**
- * Pekko's serializer of every {@link WireMessage}. Input is not trusted: an unknown class or id, a length beyond the
- * bytes that arrived, too many bytes or too deep a nesting is a {@link WireRefusedException} before memory is taken
- * for it. Any thread.
+ * The Pekko serializer for all {@link WireMessage}s. Input is untrusted. An unknown class or ID, a length beyond the
+ * end of the input, an oversized message or excessive nesting causes a {@link WireRefusedException} before memory is
+ * allocated for it. Thread-safe.
  */
 public final class KryoSerializer extends SerializerWithStringManifest {
-    /** Serializer id in Pekko's envelopes: fixed for ever. */
+    /** The serializer ID in Pekko's envelopes. It must never change. */
     public static final int IDENTIFIER = 21_321;
 
-    /** Changes when bytes of equal messages change; registering another class does not. */
+    /** The format version. Change it when the encoding of existing messages changes, but not when a class is added. */
     static final String MANIFEST = "k2";
 
     private static final int KEPT_BUFFER_BYTES = 64 << 10;
@@ -31,12 +31,12 @@ public final class KryoSerializer extends SerializerWithStringManifest {
     private final KryoSettings settings;
     private final ThreadLocal<Tools> tools;
 
-    /** Called by Pekko, by this signature. */
+    /** Called reflectively by Pekko, which requires this signature. */
     public KryoSerializer(ExtendedActorSystem system) {
         this(
                 KryoRegistry.standard(),
                 KryoSettings.from(system.settings().config()),
-                // Later than now: the typed extension cannot be asked while the system is still being built.
+                // Lazy, because the typed extension is unavailable while the system is being built.
                 () -> new ActorRefSerializer(ActorRefResolver.get(Adapter.toTyped(system))));
     }
 
@@ -109,7 +109,7 @@ public final class KryoSerializer extends SerializerWithStringManifest {
         return message;
     }
 
-    /** Its receiver will never hear of it, so this must be seen. */
+    /** Explains the failure in full at the sender, since the receiver gets no sign of the dropped message. */
     private WireRefusedException tooLarge(Object message) {
         return new WireRefusedException(
                 Reason.TOO_LARGE,
@@ -142,13 +142,13 @@ public final class KryoSerializer extends SerializerWithStringManifest {
         return Reason.MALFORMED;
     }
 
-    /** Pekko's method declares no checked exception, yet expects this one. */
+    /** Throws a checked exception that Pekko expects but its method does not declare. */
     @SuppressWarnings("unchecked")
     private static <E extends Exception> RuntimeException sneaky(Exception refusal) throws E {
         throw (E) refusal;
     }
 
-    /** What one thread keeps. */
+    /** The per-thread Kryo instance and output buffer. */
     private static final class Tools {
         private final WireKryo kryo;
         private final KryoSettings settings;

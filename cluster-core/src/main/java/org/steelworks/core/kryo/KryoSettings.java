@@ -3,25 +3,25 @@ package org.steelworks.core.kryo;
 import com.typesafe.config.Config;
 
 /**
- * Limits of one message.
+ * The limits for one message.
  *
- * @param mostWritten bytes of a message that leaves this process; larger ones are refused where they are sent
- * @param mostRead bytes of a message that arrives; the sender's limit may be another
- * @param maxDepth how deep values nest
+ * @param mostWritten the maximum bytes of an outgoing message. The sender rejects larger ones
+ * @param mostRead the maximum bytes of an incoming message, which may differ from the sender's limit
+ * @param maxDepth the maximum nesting depth
  */
 record KryoSettings(int mostWritten, int mostRead, int maxDepth) {
     /**
-     * What the largest messages take of a run with the most buckets or shards that one may have. A limit below it would drop
-     * them, so a lower setting counts as this.
+     * Fits the largest messages of a run with the maximum number of buckets or shards. A lower setting would drop them,
+     * so it is raised to this value.
      */
     static final int LEAST_LIMIT = 16 << 20;
 
-    /** Of a frame, for the addresses of sender and receiver and what else goes before a message. */
+    /** The bytes of a frame that are reserved for the sender and receiver addresses and other headers. */
     static final int FRAME_HEADER = 16 << 10;
 
     private static final String FRAME = "pekko.remote.artery.advanced.maximum-frame-size";
 
-    /** A stack frame or ten per level: far below what the smallest thread stack holds. */
+    /** At up to about ten stack frames per level, this depth fits easily into the smallest thread stack. */
     private static final int DEEPEST = 256;
 
     KryoSettings {
@@ -31,7 +31,7 @@ record KryoSettings(int mostWritten, int mostRead, int maxDepth) {
         }
     }
 
-    /** Writes no more than a frame of the transport holds, which would drop it. */
+    /** Reads the settings. The write limit is capped by the frame size, because the transport drops larger messages. */
     static KryoSettings from(Config root) {
         Config wire = root.getConfig("steel.wire");
         int limit = Math.max(LEAST_LIMIT, Math.toIntExact(wire.getBytes("max-message-bytes")));

@@ -3,8 +3,8 @@ package org.steelworks.core.kryo;
 import java.util.List;
 
 /**
- * The wire classes of one module, found by {@link java.util.ServiceLoader}. The n-th class has id {@code firstId + n}
- * for ever: classes are appended, never moved or removed; a class no longer sent keeps its place.
+ * The wire classes of one module, discovered by {@link java.util.ServiceLoader}. The n-th class permanently has the ID
+ * {@code firstId + n}. Only append classes. Never move or remove one, even if it is no longer sent.
  */
 public interface KryoVocabulary {
     /** Id of the first class, at least {@link KryoRegistry#FIRST_ID}; ranges of vocabularies must not overlap. */

@@ -2,7 +2,7 @@ package org.steelworks.core.kryo;
 
 import com.esotericsoftware.kryo.KryoException;
 
-/** An id or a class that the registry does not know. */
+/** Thrown for an unregistered ID or class. */
 final class UnknownWireClass extends KryoException {
     UnknownWireClass(String message) {
         super(message);

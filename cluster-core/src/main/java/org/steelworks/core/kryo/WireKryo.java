@@ -12,8 +12,8 @@ import java.util.Set;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /**
- * A Kryo that knows registered classes only. Collections are written by what they are (list, set, map), not by which
- * of the JDK's many classes holds them, and actor references by their path. One thread at a time.
+ * A Kryo that accepts only registered classes. Collections are serialized by interface (list, set or map) rather than
+ * by implementation class, and actor references by path. Not thread-safe.
  */
 final class WireKryo extends Kryo {
     private static final int FIRST_JDK_ID = 16;
@@ -53,7 +53,10 @@ final class WireKryo extends Kryo {
         return registration != null ? registration : enumOrRefused(type);
     }
 
-    /** A constant with a body has a class of its own; Kryo finds the enum around it, or refuses the class. */
+    /**
+     * Handles enum constants with a body, which have their own class. Kryo resolves the enclosing enum and rejects any
+     * other class.
+     */
     private Registration enumOrRefused(Class<?> type) {
         try {
             return super.getRegistration(type);

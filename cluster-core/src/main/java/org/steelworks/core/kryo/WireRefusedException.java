@@ -3,8 +3,8 @@ package org.steelworks.core.kryo;
 import java.io.NotSerializableException;
 
 /**
- * Bytes that are not a message of ours, or a message that may not go over the wire. Pekko drops such a message, logs it
- * and keeps the connection.
+ * Thrown if bytes are not a valid message, or if a message cannot be serialized. Pekko logs and drops the message and
+ * keeps the connection.
  */
 public final class WireRefusedException extends NotSerializableException {
     private final Reason reason;
@@ -17,19 +17,19 @@ public final class WireRefusedException extends NotSerializableException {
         }
     }
 
-    /** Why. */
+    /** The cause of the rejection. */
     public enum Reason {
         /** Written by another version of the wire format. */
         UNKNOWN_MANIFEST,
-        /** A class without id, or an id without class. */
+        /** An unregistered class or ID. */
         UNKNOWN_CLASS,
-        /** A registered value that is no message by itself. */
+        /** A registered value that is not a {@link WireMessage}. */
         NOT_A_MESSAGE,
-        /** More bytes than a message may have. */
+        /** The size limit is exceeded. */
         TOO_LARGE,
-        /** Nested deeper than a message may be. */
+        /** The nesting limit is exceeded. */
         TOO_DEEP,
-        /** Cut off, a lying length, or a value its class refuses. */
+        /** Truncated input, an invalid length, or a value that its class rejects. */
         MALFORMED
     }
 

@@ -6,12 +6,13 @@ import java.util.Map;
 import java.util.function.BinaryOperator;
 
 /**
- * The fixed binary tree in which the gradients of a step's leaves are added: node (level, index) is the sum of
- * (level - 1, 2 index) and (level - 1, 2 index + 1); a right child beyond the last leaf passes the left one through
- * unchanged. It depends on the number of leaves only, so any assignment of leaves to workers gives the same bits.
+ * The fixed binary tree that defines the summation order of a step's leaf gradients. Node (level, index) is the sum of
+ * (level - 1, 2 index) and (level - 1, 2 index + 1). If the right child lies beyond the last leaf, the node equals its
+ * left child. The tree depends only on the number of leaves, so every assignment of leaves to workers gives
+ * bit-identical results.
  */
 public final class LeafTree {
-    /** A node; it covers leaves {@code [index << level, (index + 1) << level)} cut at the number of leaves. */
+    /** A node that covers leaves {@code [index << level, (index + 1) << level)}, clipped to the number of leaves. */
     public record Node(int level, int index) {
         /** First leaf covered. */
         public int first() {
@@ -44,7 +45,10 @@ public final class LeafTree {
         return (int) Math.min(leaves, (long) (node.index + 1) << node.level);
     }
 
-    /** The roots of the largest subtrees inside {@code range}, in leaf order: what its owner sends per bucket. */
+    /**
+     * Returns the roots of the maximal subtrees inside {@code range}, in leaf order. The range's owner sends one
+     * partial sum per root and bucket.
+     */
     public List<Node> roots(LeafRange range) {
         if (range.to() > leaves) {
             throw new IllegalArgumentException(
@@ -71,7 +75,7 @@ public final class LeafTree {
         while (at < to) {
             int level = 0;
             int end = at + 1;
-            // as long as the parent begins here and ends in the range
+            // Climb while the parent starts at this leaf and ends within the range.
             while (level < height && (at & ((2 << level) - 1)) == 0 && Math.min(leaves, at + (2 << level)) <= to) {
                 level++;
                 end = Math.min(leaves, at + (1 << level));
@@ -87,10 +91,10 @@ public final class LeafTree {
     }
 
     /**
-     * Adds subtree roots up to {@code node}.
+     * Computes the value of {@code node} from the values of subtree roots.
      *
-     * @param values one value per root; together they cover every leaf of the node once
-     * @param add must be the same function everywhere; called children first, left before right
+     * @param values one value per root. Together they must cover each leaf of the node exactly once
+     * @param add must be the same function on all workers. It is applied bottom-up, left before right
      */
     public <T> T sum(Node node, Map<Node, T> values, BinaryOperator<T> add) {
         T result = evaluate(node, values, add);

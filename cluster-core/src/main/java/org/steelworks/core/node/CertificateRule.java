@@ -10,7 +10,7 @@ public final class CertificateRule {
 
     private CertificateRule() {}
 
-    /** Why it does not, or empty. */
+    /** Returns why the certificate does not allow the name or roles, or an empty string if it does. */
     static String refusal(MachineCertificate certificate, String name, List<String> roles) {
         if (!certificate.enrolled()) {
             return "";

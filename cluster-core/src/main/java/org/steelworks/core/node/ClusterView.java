@@ -9,13 +9,13 @@ import java.util.List;
  */
 public record ClusterView(List<Member> members) {
     /**
-     * A member.
+     * A cluster member.
      *
      * @param address {@code pekko://steel@host:port}
-     * @param node its name
-     * @param roles its duties, sorted
+     * @param node the node's name
+     * @param roles the node's roles, sorted
      * @param status {@code joining}, {@code up}, {@code leaving}, {@code exiting} or {@code down}
-     * @param reachable whether heartbeats arrive
+     * @param reachable whether its heartbeats arrive
      */
     public record Member(String address, String node, List<String> roles, String status, boolean reachable) {
         public Member {

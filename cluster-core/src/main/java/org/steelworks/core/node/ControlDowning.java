@@ -7,7 +7,9 @@ import org.apache.pekko.cluster.DowningProvider;
 import scala.Option;
 import scala.concurrent.duration.FiniteDuration;
 
-/** Has Pekko run a {@link DowningActor} on every node. Named in {@code steel-node.conf}. */
+/**
+ * The Pekko downing provider, which runs a {@link DowningActor} on every node. Registered in {@code steel-node.conf}.
+ */
 public final class ControlDowning extends DowningProvider {
     /** Set by {@link NodeSettings} from {@code steel.cluster.stable-after}. */
     static final String STABLE_AFTER = "pekko.cluster.control-downing.stable-after";
@@ -21,7 +23,10 @@ public final class ControlDowning extends DowningProvider {
         this.quorum = system.settings().config().getInt(NodeSettings.QUORUM);
     }
 
-    /** The scheduler moves this long after its node was removed. A node in the minority has ended it by then. */
+    /**
+     * The delay between a node's removal and the scheduler's failover. By then, a node in the minority has stopped its
+     * scheduler.
+     */
     @Override
     public FiniteDuration downRemovalMargin() {
         return FiniteDuration.fromNanos(stableAfter.toNanos());

@@ -11,16 +11,19 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** How nodes, and a node and its workers, speak with each other: plain TCP on loopback, mutual TLS everywhere else. */
+/**
+ * Configures the transport between nodes, and between a node and its workers. Plain TCP is allowed only on loopback,
+ * and all other addresses require mutual TLS.
+ */
 public final class ControlLink {
     private ControlLink() {}
 
     /**
-     * The Pekko settings of the transport.
+     * Returns the Pekko transport settings.
      *
      * @param tls {@code steel.cluster.tls}
-     * @param host address of this end
-     * @throws IllegalArgumentException where plain TCP would leave the machine
+     * @param host the local address
+     * @throws IllegalArgumentException if the address is not loopback and TLS is not configured
      */
     public static Map<String, Object> transport(Config tls, String host) {
         String keyStore = tls.getString("key-store");

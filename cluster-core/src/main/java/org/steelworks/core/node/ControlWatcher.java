@@ -9,13 +9,13 @@ import org.apache.pekko.cluster.typed.Cluster;
 import org.apache.pekko.cluster.typed.Subscribe;
 
 /**
- * Says when the last control node has left. Those that stay are a cluster for themselves then, which the next control node does not
- * find: they have to join it. For nodes without the role control.
+ * Runs on non-control nodes and detects that the last control node has left. The remaining nodes would form a cluster
+ * that the next control node cannot find, so they must join that node instead.
  */
 final class ControlWatcher {
     private ControlWatcher() {}
 
-    /** @param alone runs once */
+    /** @param alone called once, when no control node is left */
     static Behavior<MemberEvent> create(Runnable alone) {
         return Behaviors.setup(context -> {
             Cluster cluster = Cluster.get(context.getSystem());
@@ -36,7 +36,7 @@ final class ControlWatcher {
         });
     }
 
-    /** @param removed of whom the cluster's state may not have heard yet */
+    /** @param removed a removed member, which the cluster state may still list */
     private static boolean hasControl(Cluster cluster, Member removed) {
         for (Member member : cluster.state().getMembers()) {
             if (member.hasRole("control") && !member.uniqueAddress().equals(removed.uniqueAddress())) {

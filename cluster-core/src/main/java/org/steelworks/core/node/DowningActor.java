@@ -25,13 +25,13 @@ import org.steelworks.core.node.DowningRule.Role;
 import scala.jdk.javaapi.CollectionConverters;
 
 /**
- * Times the broken links, carries out {@link DowningRule} and logs each decision. It reads Pekko's reachability records, because the
- * public set of unreachable members does not say who misses whom.
+ * Times broken links, applies {@link DowningRule} and logs each decision. It reads Pekko's internal reachability
+ * records, because the public set of unreachable members does not identify the observers.
  */
 final class DowningActor extends AbstractActorWithTimers {
     private static final Logger LOG = LoggerFactory.getLogger(DowningActor.class);
     private static final Duration TICK = Duration.ofMillis(250);
-    /** A longer time between two ticks is a pause of this process, after which its view is out of date. */
+    /** A longer gap between ticks means that this process was paused and its view is stale. */
     private static final long LONGEST_TICK_MS = 1_000;
 
     private record Tick() {}

@@ -126,7 +126,10 @@ final class DowningRule {
                                 + " control nodes, which is not a majority; it has no link to " + names(missed));
     }
 
-    /** All of its broken links to the core must be lost: a node in the minority has then had the time to remove itself. */
+    /**
+     * Downs a voter outside the core only when all its broken links to the core count as lost, so that a node in the
+     * minority has had time to remove itself.
+     */
     private Optional<Downing> outsideCore(Peer voter, List<Peer> core) {
         List<Peer> missed = core.stream().filter(peer -> broken(voter, peer)).toList();
         return missed.stream().allMatch(peer -> lost(voter, peer))
@@ -134,7 +137,10 @@ final class DowningRule {
                 : Optional.empty();
     }
 
-    /** Any broken link blocks joins. The wait is twice as long, so that a machine that is failing altogether is found first. */
+    /**
+     * Resolves broken links between followers, because any broken link blocks joins. The timeout is doubled so that a
+     * machine that is failing completely is detected first.
+     */
     private List<Downing> betweenFollowers() {
         List<Peer> left = members.stream()
                 .filter(peer -> isFollower(peer) && voters.stream().noneMatch(voter -> broken(peer, voter)))
@@ -160,7 +166,7 @@ final class DowningRule {
                 .toList();
     }
 
-    /** One end of each broken link has to go: both choices are tried. */
+    /** Returns the largest fully connected subset, by trying to remove each end of every broken link. */
     private List<Peer> core(List<Peer> group) {
         for (Peer one : group) {
             for (Peer other : group) {

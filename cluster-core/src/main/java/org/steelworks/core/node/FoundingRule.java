@@ -3,12 +3,13 @@ package org.steelworks.core.node;
 import java.util.Collection;
 
 /**
- * What a control node of several does while its cluster has not begun. Left to Pekko, the first seed node alone founds a cluster, also
- * when it is merely cut off, and stays in it for ever. A cluster begins only with a majority of the control nodes, so founding one too
- * many does no harm as long as it is given up.
+ * Decides what one of several control nodes does before its cluster has formed. By default, Pekko lets only the first
+ * seed node found a cluster, even if that node is merely cut off, and the node then stays in it forever. A cluster
+ * becomes active only with a majority of the control nodes, so founding an extra one is harmless as long as it is
+ * abandoned.
  */
 final class FoundingRule {
-    /** Longer than {@code seed-node-timeout}, after which a node that looks for a cluster asks again, or founds it. */
+    /** Longer than {@code seed-node-timeout}, after which a joining node retries or founds the cluster. */
     static final int ROUND_SECONDS = 15;
 
     enum Decision {
@@ -20,16 +21,17 @@ final class FoundingRule {
     private FoundingRule() {}
 
     /**
-     * @param place of this node among the seed nodes, from 0
-     * @param controls control nodes in its cluster; 0 while it is in none
-     * @param outsiders for each other seed node that answers and is not in its cluster, for how many seconds that has been so
+     * @param place this node's index among the seed nodes
+     * @param controls the number of control nodes in this node's cluster, or 0 if it has not joined one
+     * @param outsiders for each reachable seed node outside this node's cluster, the seconds for which that has been
+     *     the case
      */
     static Decision decide(int place, int quorum, int controls, Collection<Long> outsiders) {
         if (controls > 0) {
             boolean elsewhere = outsiders.stream().anyMatch(seconds -> seconds >= ROUND_SECONDS);
             return controls < quorum && elsewhere ? Decision.START_OVER : Decision.WAIT;
         }
-        // each of those before it has had its turn
+        // Wait until every earlier seed node has had one round in which to found the cluster.
         long waiting = outsiders.stream()
                 .filter(seconds -> seconds >= (place + 1L) * ROUND_SECONDS)
                 .count();

@@ -18,7 +18,10 @@ import org.apache.pekko.cluster.MemberStatus;
 import org.apache.pekko.cluster.typed.Cluster;
 import org.apache.pekko.cluster.typed.Join;
 
-/** Looks which seed nodes answer and carries out {@link FoundingRule}, until the own node is up. For control nodes of several. */
+/**
+ * Probes the seed nodes and applies {@link FoundingRule} until this node is up. Runs on control nodes if there are
+ * several.
+ */
 final class FoundingWatcher extends AbstractBehavior<FoundingWatcher.Command> {
     private static final Duration LOOK = Duration.ofSeconds(2);
 
@@ -45,7 +48,7 @@ final class FoundingWatcher extends AbstractBehavior<FoundingWatcher.Command> {
         this.startOver = startOver;
     }
 
-    /** @param startOver runs once at most */
+    /** @param startOver called at most once, if this node should abandon its cluster */
     static Behavior<Command> create(int quorum, Runnable startOver) {
         return Behaviors.setup(context -> Behaviors.withTimers(timers -> {
             timers.startTimerWithFixedDelay(new Look(), LOOK);
@@ -97,7 +100,7 @@ final class FoundingWatcher extends AbstractBehavior<FoundingWatcher.Command> {
             answersSinceNs.remove(member.address());
         }
         if (controls > 0 && !inCluster) {
-            // only from now on can they join
+            // Restart the timers, since the other nodes could not join before now.
             inCluster = true;
             answersSinceNs.clear();
         }

@@ -12,8 +12,9 @@ import org.steelworks.core.reason.Reason;
 import scala.jdk.javaapi.CollectionConverters;
 
 /**
- * Drops a request to join that {@link CertificateRule} refuses. It wraps Pekko's serializer of cluster messages and changes no
- * byte: Pekko has no other place where a member can refuse a join, because the joining node enforces its configuration check.
+ * Drops join requests that {@link CertificateRule} rejects. It wraps Pekko's cluster message serializer without
+ * changing the wire format. Pekko has no other hook for a member to reject a join, because its configuration check is
+ * enforced by the joining node.
  */
 public final class JoinGate extends SerializerWithStringManifest {
     private final ExtendedActorSystem system;

@@ -10,11 +10,11 @@ import org.slf4j.LoggerFactory;
 import org.steelworks.core.reason.Reason;
 
 /**
- * Nodes that the cluster did not let in lately, as this process has seen it; each tries again, see {@link Node}. One list for the
- * process, since Pekko makes {@link ProtocolCheck} without telling it where it is. Any thread.
+ * The nodes that this process recently saw refused by the cluster. Each keeps retrying; see {@link Node}. The list is
+ * static because Pekko instantiates {@link ProtocolCheck} without any context. Thread-safe.
  */
 public final class JoinRefusals {
-    /** A node that is refused asks again within this time, or has given up. */
+    /** A refused node that does not retry within this time is assumed to have given up. */
     static final Duration LASTING = Duration.ofSeconds(45);
 
     private static final Logger LOG = LoggerFactory.getLogger(JoinRefusals.class);
@@ -24,12 +24,12 @@ public final class JoinRefusals {
     private JoinRefusals() {}
 
     /**
-     * A node that waits outside.
+     * A refused node.
      *
-     * @param node its name
-     * @param reason with what to do
-     * @param firstMs wall-clock time since when, milliseconds since 1970
-     * @param lastNs when it last tried, of {@link System#nanoTime()}
+     * @param node the node's name
+     * @param reason the cause and how to fix it
+     * @param firstMs the time of the first refusal, in epoch milliseconds
+     * @param lastNs the time of the latest attempt, from {@link System#nanoTime()}
      */
     public record Refusal(String node, Reason reason, long firstMs, long lastNs) {
         private boolean lasts(long nowNs) {
@@ -37,7 +37,7 @@ public final class JoinRefusals {
         }
     }
 
-    /** Keeps it, and logs it where it is new. */
+    /** Records a refusal, and logs it if it is new. */
     static void add(String node, Reason reason) {
         long now = System.nanoTime();
         LAST.values().removeIf(refusal -> !refusal.lasts(now));
@@ -50,12 +50,12 @@ public final class JoinRefusals {
         }
     }
 
-    /** The node was let in. */
+    /** Clears the refusal of a node that has joined. */
     static void remove(String node) {
         LAST.remove(node);
     }
 
-    /** Those who still try, by name. */
+    /** Returns the unexpired refusals, sorted by node name. */
     public static List<Refusal> now() {
         long now = System.nanoTime();
         return LAST.values().stream()
@@ -64,12 +64,12 @@ public final class JoinRefusals {
                 .toList();
     }
 
-    /** Whether a reason is that node and cluster speak different protocols. */
+    /** Whether the reason is a protocol mismatch. */
     public static boolean isForProtocol(String reason) {
         return reason.contains(" speaks protocol ");
     }
 
-    /** Why the node was not let in when it last tried; empty where it was. */
+    /** Returns why the node's latest attempt was refused, or an empty string if there is no recent refusal. */
     public static String reason(String node) {
         return now().stream()
                 .filter(refusal -> refusal.node().equals(node))

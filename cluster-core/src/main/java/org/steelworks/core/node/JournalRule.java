@@ -4,16 +4,17 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * Whether a control node may be in a cluster. All control nodes need one job journal: with journals of their own, the jobs of
- * one are forgotten when it ends, and their ids are given out again. Where they keep jobs in a common folder it has to be one.
+ * Decides whether a control node may stay in a cluster. All control nodes must share one job journal. With separate
+ * journals, a node's jobs would be lost when it stops, and their IDs reused. A jobs folder that is meant to be shared
+ * must be the same storage on all of them.
  */
 final class JournalRule {
-    /** What begins the name of a folder that has copies of the others'. */
+    /** The marker prefix of a jobs folder that is replicated between nodes. */
     private static final String COPIED = "copies:";
 
     private JournalRule() {}
 
-    /** What a folder is called that is a node's own, with copies of the others'. */
+    /** Returns the marker of a node-local jobs folder that holds copies of the other nodes' files. */
     static String copied(Path dir, String mark) {
         return COPIED + Integer.toHexString(dir.hashCode()) + ":" + mark;
     }
@@ -21,13 +22,13 @@ final class JournalRule {
     /**
      * A control node.
      *
-     * @param journal equal for nodes that share one; empty where that is not known
-     * @param folder the mark of the jobs' folder, or {@link #copied}; empty where it has one of its own
-     * @param older whether it was in the cluster before the node that asks
+     * @param journal the journal's name, which is equal for nodes that share it, or empty if unknown
+     * @param folder the jobs folder's marker or a {@link #copied} marker, or empty if the folder is private
+     * @param older whether this node joined before the node being checked
      */
     record Control(String node, String journal, String folder, boolean older) {}
 
-    /** Why the node must leave, a sentence with what to do; empty where it may stay. */
+    /** Returns why the node must leave and how to fix it, or an empty string if it may stay. */
     static String refusal(Control own, List<Control> others) {
         String node = own.node();
         for (Control other : others) {

@@ -18,11 +18,11 @@ import org.apache.pekko.cluster.UniqueAddress;
 import org.apache.pekko.cluster.typed.Cluster;
 import org.apache.pekko.cluster.typed.Subscribe;
 
-/** Asks {@link JournalRule} about the own control node whenever members change, and tells the answer. */
+/** Checks the local control node against {@link JournalRule} after each membership change, and reports the result. */
 final class JournalWatcher extends AbstractBehavior<MemberEvent> {
     private final Cluster cluster;
     private final Consumer<String> answers;
-    /** By the events themselves: the cluster's own view may hear of them later, and nobody looks again after the last. */
+    /** Built from the events, because the cluster state may lag behind them and no check follows the last event. */
     private final Map<UniqueAddress, Member> members = new HashMap<>();
 
     private JournalWatcher(ActorContext<MemberEvent> context, Consumer<String> answers) {
@@ -34,7 +34,7 @@ final class JournalWatcher extends AbstractBehavior<MemberEvent> {
         look();
     }
 
-    /** @param answers hears the rule's refusal, empty where there is none, once the node is up */
+    /** @param answers receives a refusal, or an empty string once the node is up and accepted */
     static Behavior<MemberEvent> create(Consumer<String> answers) {
         return Behaviors.setup(context -> new JournalWatcher(context, answers));
     }

@@ -11,8 +11,8 @@ import org.steelworks.core.job.JobSettings;
 import org.steelworks.core.job.JournalSchema;
 
 /**
- * The job journal of a control node that started while the database was away. The node joins the others all the same: they
- * need its vote, and its workers can train.
+ * Opens the job journal in the background for a control node that starts while the database is down. The node still
+ * joins the cluster, because the others need its vote and its workers can train.
  */
 final class LateJournal {
     private static final Logger LOG = LoggerFactory.getLogger(LateJournal.class);
@@ -21,10 +21,10 @@ final class LateJournal {
     private LateJournal() {}
 
     /**
-     * Opens the journal, or leaves that for later where the node has others to join and nobody answers.
+     * Opens the journal, or defers that if the database is unreachable and the node has seed nodes to join.
      *
-     * @return whether it is open
-     * @throws IllegalStateException where it is of no use to try again, or nobody else can have the jobs
+     * @return whether the journal is open
+     * @throws IllegalStateException if the failure is permanent, or if there is no other node to manage the jobs
      */
     static boolean open(NodeSettings settings) {
         try {
@@ -40,10 +40,10 @@ final class LateJournal {
     }
 
     /**
-     * Tries again until it is open.
+     * Retries in the background until the journal is open.
      *
-     * @param over whether the node has ended
-     * @param refused hears why the node cannot have this journal
+     * @param over whether the node has shut down
+     * @param refused receives the cause of a permanent failure
      */
     static void follow(JobSettings.Database database, BooleanSupplier over, Consumer<String> refused) {
         Daemons.start("steel-late-journal", () -> {

@@ -47,7 +47,7 @@ public final class LinkTls extends ConfigSSLEngineProvider {
         return verify(session);
     }
 
-    /** Here and not in a trust manager, which a resumed TLS session would bypass. */
+    /** Checks revocation here rather than in a trust manager, which a resumed TLS session would bypass. */
     private Option<Throwable> verify(SSLSession session) {
         String refusal = peers.refusal(session);
         return refusal.isEmpty() ? Option.empty() : Option.apply(new SSLPeerUnverifiedException(refusal));

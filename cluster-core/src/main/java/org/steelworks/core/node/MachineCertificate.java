@@ -13,12 +13,13 @@ import javax.net.ssl.SSLSession;
 import javax.security.auth.x500.X500Principal;
 
 /**
- * What a certificate says about its machine.
+ * The machine identity in a certificate.
  *
- * @param name its common name
- * @param issued by the clock of its issuer
- * @param enrolled whether an enrolment authority signed it; such a certificate is valid for one name and for worker roles only
- * @param roles the organizational units of its subject, which are the roles of an enrolled machine
+ * @param name the common name
+ * @param issued the time of issue, by the issuer's clock
+ * @param enrolled whether an enrolment authority signed it. Such a certificate is valid for one name and for worker
+ *     roles only
+ * @param roles the subject's organizational units, which are the roles of an enrolled machine
  */
 public record MachineCertificate(String name, Instant issued, boolean enrolled, Set<String> roles) {
     /** The organizational unit of an enrolment authority. The root signs it, so that authority cannot omit it. */

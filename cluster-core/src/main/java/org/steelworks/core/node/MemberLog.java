@@ -17,7 +17,10 @@ import org.apache.pekko.cluster.typed.Subscribe;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Logs in plain words when other nodes are silent, back, or given up; Pekko's own lines on it are not shown. One on each node. */
+/**
+ * Logs a plain message when a node becomes unreachable, returns or is downed, in place of Pekko's suppressed messages.
+ * Runs on every node.
+ */
 final class MemberLog {
     private static final Logger LOG = LoggerFactory.getLogger(MemberLog.class);
 
@@ -36,7 +39,7 @@ final class MemberLog {
         Set<String> givenUp = new HashSet<>();
         return Behaviors.receive(ClusterDomainEvent.class)
                 .onMessage(UnreachableMember.class, event -> {
-                    // whoever leaves or was given up is expected to fall silent
+                    // A leaving or downed member is expected to become unreachable.
                     if (event.member().status() == MemberStatus.up()) {
                         LOG.warn("Node {} does not answer", name(event.member()));
                     }

@@ -18,7 +18,7 @@ import org.apache.pekko.cluster.ClusterEvent.UnreachableMember;
 import org.apache.pekko.cluster.typed.Cluster;
 import org.apache.pekko.cluster.typed.Subscribe;
 
-/** Turns the cluster's events into a {@link ClusterView} and tells it after each change, the first one at once. */
+/** Builds a {@link ClusterView} from cluster events, and sends it to a listener at start-up and after each change. */
 public final class MembershipWatcher extends AbstractBehavior<ClusterDomainEvent> {
     private final ActorRef<ClusterView> listener;
     private final SortedMap<String, ClusterView.Member> members = new TreeMap<>();

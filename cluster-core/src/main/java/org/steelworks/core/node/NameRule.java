@@ -7,17 +7,20 @@ import java.util.Map;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
 
-/** Which members must go because of their names: workers are told apart by the name of their node, so two of one name mix them up. */
+/**
+ * Finds members that must leave because their node name is taken. Worker IDs contain the node name, so it must be
+ * unique.
+ */
 final class NameRule {
     private NameRule() {}
 
     /** @param address {@code host:port} */
     record Named(String node, String address) {}
 
-    /** @param reason with what to do */
+    /** @param reason the cause and how to fix it */
     record Refused(Named member, Reason reason) {}
 
-    /** @param members that are in the cluster or come in, the oldest first: it keeps its name */
+    /** @param members the current and joining members, oldest first. The oldest owner of a name keeps it */
     static List<Refused> refused(List<Named> members) {
         Map<String, Named> owners = new HashMap<>();
         List<Refused> refused = new ArrayList<>();

@@ -18,9 +18,11 @@ import org.apache.pekko.cluster.UniqueAddress;
 import org.apache.pekko.cluster.typed.Cluster;
 import org.apache.pekko.cluster.typed.Subscribe;
 
-/** Asks {@link NameRule} whenever members change, and says when the own node has to go. One on each node. */
+/**
+ * Applies {@link NameRule} after each membership change, and reports if the local node must leave. Runs on every node.
+ */
 final class NameWatcher extends AbstractBehavior<MemberEvent> {
-    /** Whoever leaves gives its name back. */
+    /** The states in which a member holds its name. A leaving member releases it. */
     private static final Set<MemberStatus> PRESENT =
             Set.of(MemberStatus.joining(), MemberStatus.weaklyUp(), MemberStatus.up());
 
@@ -38,7 +40,7 @@ final class NameWatcher extends AbstractBehavior<MemberEvent> {
         look();
     }
 
-    /** @param taken runs once, when another member has the own node's name */
+    /** @param taken called once, when an older member has the local node's name */
     static Behavior<MemberEvent> create(Runnable taken) {
         return Behaviors.setup(context -> new NameWatcher(context, taken));
     }

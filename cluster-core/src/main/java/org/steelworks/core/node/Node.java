@@ -34,12 +34,12 @@ import org.steelworks.core.protocol.WireProtocol;
 import org.steelworks.core.reason.Reason;
 
 /**
- * The control process of one machine: keeps an actor system that is a member of the cluster. A system that ends without
- * having been asked (this node was put out of the cluster, or found none to join) is replaced by a new one in the same
- * process, with growing pauses; whatever lives outside actors, such as worker processes and the media driver, stays. What
- * fails while the first one starts would fail again: it ends the start.
+ * The control process of one machine. It keeps an actor system running as a cluster member. If the system terminates
+ * unexpectedly, because the node was downed or found no cluster, a new one is started in the same process with
+ * exponential backoff. Resources outside the actor system, such as worker processes and the media driver, survive. A
+ * failure while the first system starts would recur, so it aborts start-up.
  *
- * <p>Methods may be called from any thread.
+ * <p>Thread-safe.
  */
 public final class Node implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Node.class);
@@ -48,25 +48,25 @@ public final class Node implements AutoCloseable {
     private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(40);
     private static final Duration START_TIMEOUT = Duration.ofSeconds(60);
 
-    /** A control node of several waits so long for its place in the cluster, which may refuse it. */
+    /** How long a control node with seed nodes waits at start-up for the cluster to accept or refuse it. */
     private static final Duration JOIN_PATIENCE = Duration.ofSeconds(10);
 
-    /** A node that is not let in, because of its protocol or its name, asks again after so long. */
+    /** The delay before a node that was refused for its protocol or name tries to join again. */
     private static final Duration REFUSED_PAUSE = Duration.ofSeconds(15);
 
-    /** A system that ended sooner counts as one that did not start. */
+    /** An actor system that terminates sooner than this counts as a failed start. */
     private static final long SHORT_LIFE_NS = 30_000_000_000L;
 
-    /** What a node runs; called once for each actor system, with 1, 2, … as the incarnation. */
+    /** Creates the node's root actor. Called once per actor system, with incarnations numbered from 1. */
     @FunctionalInterface
     public interface Life {
-        /** The guardian of a new system. Nothing of an earlier incarnation is alive any more. */
+        /** Returns the guardian of a new system. All actors of earlier incarnations have stopped. */
         Behavior<Void> guardian(int incarnation);
     }
 
     private final NodeSettings settings;
     private final Life life;
-    /** What its actor systems start from. */
+    /** The configuration of every actor system that this node starts. */
     private final BootstrapSetup bootstrap;
 
     private final ScheduledExecutorService renewal;
@@ -79,7 +79,7 @@ public final class Node implements AutoCloseable {
     private long bornNs;
     private boolean closing;
     private boolean nameTaken;
-    /** The next system's start while there is none. */
+    /** The scheduled start of the next actor system, while none is running. */
     private ScheduledFuture<?> renewalDue;
 
     private Node(NodeSettings settings, BootstrapSetup bootstrap, Life life) {
@@ -90,11 +90,11 @@ public final class Node implements AutoCloseable {
     }
 
     /**
-     * Starts a node and its first actor system, and waits until that has begun. Creates the node's folder, and the job journal
-     * on control nodes.
+     * Starts a node and waits for its first actor system to start. Creates the node's folder and, on control nodes, the
+     * job journal.
      *
-     * @throws UncheckedIOException when a folder cannot be used
-     * @throws IllegalStateException when the journal or the port is not to be had, the guardian cannot start, or the cluster
+     * @throws UncheckedIOException if a folder cannot be used
+     * @throws IllegalStateException if the journal or port is unavailable, the guardian fails to start, or the cluster
      *     refuses this node
      */
     public static Node start(NodeSettings settings, Life life) {
@@ -150,7 +150,7 @@ public final class Node implements AutoCloseable {
         }
     }
 
-    /** Tells how the start of the first guardian went. */
+    /** Reports whether the first guardian started successfully. */
     private final class Beginning extends BehaviorSignalInterceptor<Void> {
         @Override
         public Behavior<Void> aroundStart(TypedActorContext<Void> context, PreStartTarget<Void> target) {
@@ -189,10 +189,10 @@ public final class Node implements AutoCloseable {
         }
     }
 
-    /** Leaves the cluster, and asks again later: whoever has the name may go. */
+    /** Leaves the cluster and retries later, since the node that has the name may leave. */
     private synchronized void onNameTaken() {
         nameTaken = true;
-        // at once, for as a member it would be given work
+        // Leave at once, because a member would be given work.
         Cluster cluster = Cluster.get(system);
         cluster.manager().tell(new Leave(cluster.selfMember().address()));
         system.terminate();
@@ -319,7 +319,7 @@ public final class Node implements AutoCloseable {
                 Math.min(LONGEST_PAUSE.toMillis(), FIRST_PAUSE.toMillis() << Math.min(Math.max(0, failures - 1), 10)));
     }
 
-    /** The actor system of now; another one after each renewal. */
+    /** Returns the current actor system, which changes with each restart. */
     public synchronized ActorSystem<Void> system() {
         return system;
     }
@@ -338,7 +338,7 @@ public final class Node implements AutoCloseable {
         return closed.minimalCompletionStage();
     }
 
-    /** Leaves the cluster in order and ends, without waiting for it. */
+    /** Starts to leave the cluster gracefully and shut down. Does not block. */
     public CompletionStage<Done> leave() {
         ActorSystem<Void> now;
         synchronized (this) {
@@ -357,7 +357,7 @@ public final class Node implements AutoCloseable {
         return closed();
     }
 
-    /** Leaves the cluster and waits for the end, at most 40 s. */
+    /** Leaves the cluster and waits up to 40 s for shutdown. */
     @Override
     public void close() {
         try {

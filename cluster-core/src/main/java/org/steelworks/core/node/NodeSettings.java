@@ -16,17 +16,17 @@ import org.steelworks.core.job.JobSettings;
 import org.steelworks.core.protocol.WireProtocol;
 
 /**
- * Deployment of a node ({@code steel.node} and {@code steel.cluster}).
+ * A node's deployment settings ({@code steel.node} and {@code steel.cluster}).
  *
- * @param name this machine's name in worker ids
- * @param dir folder of its files
- * @param host address of the control link
- * @param port of the control link, 0 for a free one
- * @param dataPort first of its UDP ports, 0 for free ones
- * @param roles of its cluster membership
- * @param clusterName the same on all nodes
- * @param seedNodes {@code host:port}; empty for a cluster of one
- * @param jobs of the job scheduler
+ * @param name this machine's name in worker IDs
+ * @param dir the node's folder
+ * @param host the control link's address
+ * @param port the control link's port, or 0 for any free port
+ * @param dataPort the first of the node's UDP ports, or 0 for any free ports
+ * @param roles the node's cluster roles
+ * @param clusterName must be the same on all nodes
+ * @param seedNodes {@code host:port} entries, or empty for a single-node cluster
+ * @param jobs the job scheduler's settings
  */
 public record NodeSettings(
         String name,
@@ -44,7 +44,9 @@ public record NodeSettings(
     public static final String BIND = "steel.node.bind";
 
     private static final Set<String> KNOWN_ROLES = Set.of("control", "data", "gpu");
-    /** How many control nodes a cluster needs to begin, and to go on once others were given up. */
+    /**
+     * The setting for the number of control nodes needed to form a cluster, and to continue after others are downed.
+     */
     static final String QUORUM = "pekko.cluster.role.control.min-nr-of-members";
 
     private static final String ROLES = "pekko.cluster.roles";
@@ -52,12 +54,12 @@ public record NodeSettings(
     private static final String JOURNAL_ROLE = "journal=";
     private static final String FOLDER_ROLE = "folder=";
     /**
-     * A node that can only join asks its control nodes so often whether they are up. One that may found the cluster instead
-     * waits longer for an answer, see {@code steel-node.conf}.
+     * The interval at which a non-control node retries its seed nodes. A node that may found the cluster waits longer
+     * for an answer; see {@code steel-node.conf}.
      */
     private static final String ASK_AGAIN = "2s";
 
-    /** The Pekko settings that follow; opaque to everybody but {@link Node}. */
+    /** The derived Pekko configuration, for use only by {@link Node}. */
     static final class Pekko {
         private final Config config;
 
@@ -69,8 +71,9 @@ public record NodeSettings(
     /**
      * Reads the settings.
      *
-     * @param root application settings over every {@code reference.conf}
-     * @throws IllegalArgumentException naming the key, its value and what is allowed
+     * @param root the application configuration, with all {@code reference.conf} files as fallback
+     * @throws IllegalArgumentException if a value is invalid. The message gives the key, its value and the allowed
+     *     values
      */
     public static NodeSettings from(Config root) {
         Config node = root.getConfig("steel.node");
@@ -145,7 +148,8 @@ public record NodeSettings(
         }
         values.put(
                 "pekko.cluster.seed-nodes",
-                // the first one may found the cluster: it has to be the same for all, whatever order each was given
+                // The first seed may found the cluster, so it must be the same on all nodes regardless of configured
+                // order.
                 seeds.stream()
                         .sorted()
                         .map(seed -> "pekko://" + cluster.getString("name") + "@" + seed)
@@ -154,17 +158,20 @@ public record NodeSettings(
         return values;
     }
 
-    /** The node name that a member carries among its roles; the address's text where it carries none. */
+    /** Returns the node name encoded in a member's roles, or {@code otherwise} if there is none. */
     static String nodeName(Iterable<String> memberRoles, String otherwise) {
         return behind(NAME_ROLE, memberRoles, otherwise);
     }
 
-    /** What a control node's journal is called among its roles, equal for those that share one; empty where none is. */
+    /**
+     * Returns the journal name encoded in a control node's roles, or empty. Nodes that share a journal have the same
+     * name.
+     */
     static String journal(Iterable<String> memberRoles) {
         return behind(JOURNAL_ROLE, memberRoles, "");
     }
 
-    /** The mark of the folder that a control node keeps jobs in; empty where that is its own. */
+    /** Returns the marker of a control node's jobs folder, or empty if the folder is private to the node. */
     static String folder(Iterable<String> memberRoles) {
         return behind(FOLDER_ROLE, memberRoles, "");
     }
@@ -178,17 +185,17 @@ public record NodeSettings(
         return otherwise;
     }
 
-    /** Whether a role says what a node does, and not what it is called. */
+    /** Whether a role is a real one, such as {@code gpu}, rather than encoded metadata. */
     static boolean isDuty(String role) {
         return KNOWN_ROLES.contains(role);
     }
 
-    /** What an actor system of this node starts from. */
+    /** Returns the setup for this node's actor systems. */
     BootstrapSetup bootstrap() {
         return BootstrapSetup.create(pekko.config);
     }
 
-    /** The same for a control node that keeps jobs in a folder with this mark. */
+    /** Returns the setup for a control node whose jobs folder has this marker. */
     BootstrapSetup bootstrap(String folder) {
         List<String> marked = new ArrayList<>(pekko.config.getStringList(ROLES));
         marked.add(FOLDER_ROLE + folder);

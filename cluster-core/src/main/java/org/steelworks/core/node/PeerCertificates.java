@@ -26,8 +26,7 @@ import org.slf4j.LoggerFactory;
 import org.steelworks.core.io.RecentMap;
 
 /**
- * The certificates that an actor system's peers have presented, and the enforcement of {@link Revocations} on its connections.
- * Any thread.
+ * Tracks the certificates of an actor system's peers and enforces {@link Revocations} on its connections. Thread-safe.
  */
 public final class PeerCertificates implements Extension {
     private static final Logger LOG = LoggerFactory.getLogger(PeerCertificates.class);
@@ -55,7 +54,7 @@ public final class PeerCertificates implements Extension {
         refresh();
     }
 
-    /** For a system whose control link uses TLS. */
+    /** Returns the instance for a system, whose control link must use TLS. */
     public static PeerCertificates of(ClassicActorSystemProvider system) {
         return ID.get(system.classicSystem());
     }
@@ -65,13 +64,13 @@ public final class PeerCertificates implements Extension {
         return engine;
     }
 
-    /** Records who answered an outbound connection. */
+    /** Records the peer certificate of an outbound connection. */
     synchronized void answered(SSLSession session) {
         MachineCertificate.ofPeer(session)
                 .ifPresent(peer -> byAddress.put(session.getPeerHost() + ":" + session.getPeerPort(), peer));
     }
 
-    /** The certificate of whoever last answered at that address. */
+    /** Returns the certificate last presented at an address. */
     synchronized Optional<MachineCertificate> at(Address address) {
         return Optional.ofNullable(byAddress.get(
                 address.getHost().orElse("") + ":" + address.getPort().orElse(0)));

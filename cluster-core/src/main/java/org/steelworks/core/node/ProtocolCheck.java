@@ -11,15 +11,19 @@ import scala.collection.immutable.Seq;
 import scala.jdk.javaapi.CollectionConverters;
 
 /**
- * Asks {@link ProtocolRule} before a node is let in. Pekko makes one on each node and asks that of the member first, then that of
- * the node that joins, which alone learns both numbers and so refuses by itself. Named in {@code steel-node.conf}.
+ * Applies {@link ProtocolRule} when a node joins. Pekko runs the check first on the existing member and then on the
+ * joining node. The member accepts a numbered mismatch, so that the joining node learns both versions and rejects the
+ * join itself. Registered in {@code steel-node.conf}.
  */
 final class ProtocolCheck extends JoinConfigCompatChecker {
-    /** Set by {@link NodeSettings}; no key of the users. */
+    /** An internal key set by {@link NodeSettings}. */
     static final String PROTOCOL = "steel.protocol";
 
     private static final String NAME = "steel.node.name";
-    /** Never sent to others, and missing in what a member's check is given of its own settings. */
+    /**
+     * Identifies the joining side: this key is never sent to peers, and is absent from the local settings passed to a
+     * member's check.
+     */
     private static final String OWN = "steel.node.dir";
     /** Members of older versions read this from every join request, and fail without it. */
     private static final String DOWNING = "pekko.cluster.downing-provider-class";

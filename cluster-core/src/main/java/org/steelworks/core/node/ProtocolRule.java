@@ -3,17 +3,17 @@ package org.steelworks.core.node;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
 
-/** Whether a node and a cluster understand each other, and what to do where they do not. */
+/** Decides whether a node's protocol is compatible with the cluster's, and explains a mismatch. */
 final class ProtocolRule {
     private ProtocolRule() {}
 
     /**
-     * Why a node must stay outside, in a sentence with what to do; empty where it may join.
+     * Returns why a node cannot join and how to fix it, or an empty reason if it can join.
      *
-     * @param joining protocol of the node that wants to join
-     * @param node its name
-     * @param cluster protocol of the cluster; empty where its build is too old to say
-     * @param member name of the member that it asked
+     * @param joining the joining node's protocol
+     * @param node the joining node's name
+     * @param cluster the cluster's protocol, or empty if its build is too old to report one
+     * @param member the name of the contacted member
      */
     static Reason refusal(String joining, String node, String cluster, String member) {
         if (joining.equals(cluster)) {

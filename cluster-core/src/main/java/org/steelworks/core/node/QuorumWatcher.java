@@ -10,11 +10,12 @@ import org.apache.pekko.cluster.typed.Cluster;
 import org.apache.pekko.cluster.typed.Subscribe;
 
 /**
- * Says when so many control nodes were given up that the rest is no majority of all. {@link DowningRule} acts on broken links
- * only: a node whose peers were all marked as down has none, and would stay a cluster of its own. For control nodes.
+ * Runs on control nodes and detects that too many of them were downed to leave a majority. {@link DowningRule} acts
+ * only on broken links. A node whose peers were all downed has no links, so it would otherwise remain a cluster by
+ * itself.
  */
 final class QuorumWatcher {
-    /** A node that was given up because it was started again is back within this time. */
+    /** A node that was downed because it restarted rejoins within this time. */
     private static final Duration GRACE = Duration.ofSeconds(5);
 
     sealed interface Command {}
@@ -28,8 +29,8 @@ final class QuorumWatcher {
     /**
      * Watches the cluster of the actor's own system.
      *
-     * @param quorum control nodes that a cluster needs; 1 where there is one
-     * @param tooFew runs once
+     * @param quorum the number of control nodes that the cluster needs
+     * @param tooFew called once when the quorum is lost
      */
     static Behavior<Command> create(int quorum, Runnable tooFew) {
         return Behaviors.setup(context -> Behaviors.withTimers(timers -> {
@@ -40,7 +41,7 @@ final class QuorumWatcher {
             return Behaviors.receive(Command.class)
                     .onMessage(Gone.class, gone -> {
                         MemberRemoved event = gone.event();
-                        // whoever leaves in order is missed by nobody
+                        // A graceful leave does not trigger the check.
                         if (event.member().hasRole("control")
                                 && event.previousStatus().equals(MemberStatus.down())) {
                             timers.startSingleTimer(new Look(), GRACE);

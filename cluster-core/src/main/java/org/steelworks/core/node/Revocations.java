@@ -14,7 +14,7 @@ import java.util.TreeMap;
  * numbers, and a later certificate of the same name is valid.
  */
 public record Revocations(Map<String, Instant> times) {
-    /** In the folder of a node's key store: one name and time per line. */
+    /** The file next to a node's key store, with one name and time per line. */
     public static final String FILE = "revoked.txt";
 
     public static final Revocations NONE = new Revocations(Map.of());
@@ -46,7 +46,7 @@ public record Revocations(Map<String, Instant> times) {
         return text.toString();
     }
 
-    /** The revocations of both. */
+    /** Merges two lists, keeping the later time for each name. */
     public Revocations and(Revocations other) {
         Map<String, Instant> all = new TreeMap<>(times);
         other.times.forEach((name, time) -> all.merge(name, time, (one, two) -> one.isAfter(two) ? one : two));

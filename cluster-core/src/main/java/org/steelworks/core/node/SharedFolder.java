@@ -10,8 +10,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * The folder that control nodes have in common, {@code steel.jobs.dir}. Whether they really see the same storage there is told
- * by a mark, which the first of them leaves and all compare.
+ * Verifies that control nodes see the same storage at {@code steel.jobs.dir}. The first node writes a marker file
+ * there, and all nodes compare its content.
  */
 final class SharedFolder {
     static final String MARK = ".steel-folder";
@@ -23,10 +23,10 @@ final class SharedFolder {
     private SharedFolder() {}
 
     /**
-     * Reads the folder's mark, or makes one.
+     * Reads the folder's marker, creating it if needed.
      *
-     * @param own what this node would call it, different at each call
-     * @throws UncheckedIOException where the folder cannot be used
+     * @param own a unique value to use for a new marker
+     * @throws UncheckedIOException if the folder cannot be used
      */
     static String mark(Path folder, long own) {
         Path file = folder.resolve(MARK);
@@ -47,7 +47,7 @@ final class SharedFolder {
         }
     }
 
-    /** Another node may be writing it just now. */
+    /** Reads the marker, waiting in case another node is still writing it. */
     private static String written(Path file) throws IOException {
         long deadline = System.nanoTime() + WRITTEN_WITHIN_NS;
         while (true) {

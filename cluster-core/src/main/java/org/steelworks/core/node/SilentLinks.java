@@ -11,14 +11,14 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.io.TcpMessage;
 
 /**
- * Breaks the TCP connections of an actor system that is ending. Remoting waits without limit until each peer has closed its
- * side, which a machine that lost its network, its power or its mind does not do.
+ * Aborts the TCP connections of a terminating actor system. Pekko remoting waits indefinitely for each peer to close
+ * its side, which a disconnected, powered-off or frozen machine never does.
  */
 record SilentLinks(ActorSystem<?> system, ScheduledExecutorService timer) {
     private static final Duration PATIENCE = Duration.ofSeconds(5);
     private static final String CONNECTIONS = "/system/IO-TCP/selectors/*/*";
 
-    /** Breaks what is left 5 s after the end of the system began. */
+    /** Aborts the connections that are still open 5 s after termination begins. */
     static void breakAtEnd(ActorSystem<?> system, ScheduledExecutorService timer) {
         SilentLinks links = new SilentLinks(system, timer);
         CoordinatedShutdown.get(system)

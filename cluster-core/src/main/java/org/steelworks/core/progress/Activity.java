@@ -34,7 +34,7 @@ public enum Activity {
         return onDevice() || this == SAVING;
     }
 
-    /** For people, such as {@code computing gradients}. */
+    /** Returns a user-facing description, such as {@code computing gradients}. */
     public Reason reason() {
         return code.of();
     }

@@ -17,7 +17,7 @@ public final class StallLimit {
     private long longestNs;
     private int doublings;
 
-    /** An interval without progress ended with progress. */
+    /** Records an interval between two signs of progress. */
     public void measured(long intervalNs) {
         longestNs = Math.max(longestNs, intervalNs);
     }

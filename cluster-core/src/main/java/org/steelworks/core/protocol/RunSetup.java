@@ -9,19 +9,18 @@ import org.steelworks.core.spec.ObjectiveSpec;
 import org.steelworks.core.spec.TrainSpec;
 
 /**
- * What a worker must know of a run before it can take part.
+ * The configuration that a worker needs to join a run.
  *
- * @param run the run
- * @param model architecture
- * @param train how it trains
- * @param sequenceLength tokens a sequence feeds to the model; blocks are one longer
- * @param init Hugging Face folder of the initial weights, or empty for the seed's initialisation
- * @param checkpoints folder of the run's checkpoints
- * @param checkpointEvery steps between checkpoints
- * @param validationBatches micro-batches of a validation; 0 where the run validates nothing
- * @param objective what it makes of its samples; null where they are plain text
+ * @param model the architecture
+ * @param train the training hyperparameters
+ * @param sequenceLength the input tokens per sequence. Blocks are one token longer
+ * @param init the Hugging Face folder of the initial weights, or empty to initialize from the seed
+ * @param checkpoints the run's checkpoint folder
+ * @param checkpointEvery the steps between checkpoints
+ * @param validationBatches the micro-batches per validation, or 0 for no validation
+ * @param objective the fine-tuning objective, or null for pretraining on plain text
  * @param threads the recipe's threads per worker; see {@link #threadsOn}
- * @param arithmetic of the run's chapter, reduced by {@link Arithmetic#forRun}
+ * @param arithmetic the arithmetic of the run's chapter, normalized by {@link Arithmetic#forRun}
  */
 public record RunSetup(
         RunId run,
@@ -40,7 +39,7 @@ public record RunSetup(
     public RunSetup {
         arithmetic = arithmetic.forRun(model, objective);
     }
-    /** A run whose recipe has one thread per worker. */
+    /** Creates a setup with one thread per worker. */
     public RunSetup(
             RunId run,
             ModelSpec model,
@@ -65,7 +64,7 @@ public record RunSetup(
                 Arithmetic.NEWEST);
     }
 
-    /** A run that learns plain text. */
+    /** Creates a setup for pretraining on plain text. */
     public RunSetup(
             RunId run,
             ModelSpec model,
@@ -79,8 +78,8 @@ public record RunSetup(
     }
 
     /**
-     * A worker's threads in this run. They are its node's, except that a GPU run uses the recipe's on a node that has the
-     * default of one: a single thread would keep the GPU waiting for the optimizer.
+     * Returns a worker's thread count, which is normally its node's. A GPU run uses the recipe's count if the node has
+     * the default of one, because a single thread would keep the GPU waiting for the optimizer.
      */
     public int threadsOn(int nodeThreads) {
         return train.device() == TrainSpec.Device.CUDA && nodeThreads == 1 ? threads : nodeThreads;
@@ -101,7 +100,7 @@ public record RunSetup(
                 other);
     }
 
-    /** The same run without its model's adapter. */
+    /** Returns a copy without the model's LoRA adapter. */
     public RunSetup withoutLora() {
         return new RunSetup(
                 run,
@@ -117,17 +116,17 @@ public record RunSetup(
                 arithmetic);
     }
 
-    /** The setup for a chapter's fingerprint; unchanged if that is null. */
+    /** Returns a copy with the arithmetic of a chapter's fingerprint, or this setup if the fingerprint is null. */
     public RunSetup matching(Fingerprint fingerprint) {
         return fingerprint == null ? this : with(Arithmetic.of(fingerprint));
     }
 
-    /** Whether every worker needs the weights that the run began with at each step: as a reference, or as LoRA's frozen base. */
+    /** Whether every worker needs the initial weights at each step, as a reference model or as LoRA's frozen base. */
     public boolean needsStart() {
         return (objective != null && objective.needsStart()) || model.hasLora();
     }
 
-    /** Numbers of a sample. */
+    /** Returns the number of elements in one sample. */
     public int sampleLength() {
         return objective == null ? sequenceLength + 1 : objective.sampleLength();
     }

@@ -9,34 +9,39 @@ import org.steelworks.core.kryo.WireMessage;
 import org.steelworks.core.reason.Reason;
 
 /**
- * Between a run's coordinator and the actors that own worker processes (slots), on whatever node they are. A slot serves
- * one run at a time; it keeps its claim while its process restarts and while the coordinator moves.
+ * Messages between a run's coordinator and slots, the actors on any node that own worker processes. A slot serves one
+ * run at a time. It stays claimed while its process restarts and while the coordinator moves.
  */
 public final class SlotProtocol {
-    /** Slots of the cluster. */
+    /** The receptionist key under which all slots register. */
     public static final ServiceKey<ToSlot> KEY = ServiceKey.create(ToSlot.class, "worker-slots");
 
     private SlotProtocol() {}
 
-    /** To a slot. */
+    /** A message to a slot. */
     public sealed interface ToSlot extends WireMessage {}
 
-    /** Serve a run; answered by Claimed or Busy. The same run may claim again from another place. */
+    /**
+     * Claims the slot for a run; answered by Claimed or Busy. The same run may claim it again from a new coordinator.
+     */
     public record Claim(RunSetup setup, ActorRef<FromSlot> coordinator) implements ToSlot {}
 
-    /** Pass a message on to the process, if it still lives as {@code member}. */
+    /** Forwards a message to the process if its incarnation still matches {@code member}. */
     public record Deliver(Member member, WorkerProtocol.ToWorker message) implements ToSlot {}
 
-    /** Kill the process and start it again. */
+    /** Kills and restarts the process. */
     public record Expel(Member member, Reason reason) implements ToSlot {}
 
-    /** The same, unless the slot still hears the process: then the network was at fault, and the process keeps its state. */
+    /**
+     * Like Expel, unless the slot still receives the process's messages. In that case the network was at fault, and the
+     * process keeps its state.
+     */
     public record ExpelIfSilent(Member member, Reason reason) implements ToSlot {}
 
-    /** Serve the run no longer. */
+    /** Releases the slot from the run. */
     public record Release(RunId run, String reason) implements ToSlot {}
 
-    /** From a slot. */
+    /** A message from a slot. */
     public sealed interface FromSlot extends WireMessage {}
 
     /** The slot serves the run. */
@@ -45,16 +50,18 @@ public final class SlotProtocol {
     /** The slot serves another run. */
     public record Busy(WorkerId worker, ActorRef<ToSlot> slot, RunId run) implements FromSlot {}
 
-    /** The slot is being drained; repeated until the run releases it, which it does once that costs no decided step. */
+    /**
+     * The slot is being drained. Repeated until the run releases it, which happens once no decided step would be lost.
+     */
     public record Leaving(ActorRef<ToSlot> slot) implements FromSlot {}
 
-    /** What the process says. */
+    /** Forwards a message from the process. */
     public record Heard(ActorRef<ToSlot> slot, WorkerProtocol.FromWorker message) implements FromSlot {}
 
     /**
-     * The process has ended.
+     * The process has exited.
      *
-     * @param crashed whether by a fault of its own rather than by a kill
+     * @param crashed true if it failed by itself, false if it was killed
      */
     public record Exited(Member member, Reason reason, boolean crashed) implements FromSlot {}
 }

@@ -8,18 +8,18 @@ import org.steelworks.core.kryo.WireMessage;
 import org.steelworks.core.progress.Progress;
 import org.steelworks.core.reason.Reason;
 
-/** What a member tells the run coordinator of its own accord. */
+/** An unsolicited message from a member to the run's coordinator. */
 public sealed interface StepNotice extends WireMessage {
-    /** Number of the generation it speaks of. */
+    /** Returns the number of the generation that the notice refers to. */
     long generation();
 
-    /** It has entered the generation: all its state is of the base. */
+    /** The member has entered the generation, and all its state is at the base step. */
     record Ready(long generation) implements StepNotice {}
 
     /**
-     * Stable steps, in order; sent again until acknowledged as recorded.
+     * Stable steps, in order. Resent until they are acknowledged as recorded.
      *
-     * @param decided the last step decided at the sender
+     * @param decided the last step that the sender has decided
      */
     record Stable(long generation, long decided, List<StableStep> steps) implements StepNotice {
         public Stable {
@@ -28,12 +28,12 @@ public sealed interface StepNotice extends WireMessage {
     }
 
     /**
-     * It has applied the last step.
+     * The member has applied the last step.
      *
-     * @param last the last step, or null where the run began at it
-     * @param buckets the buckets it is primary of
-     * @param weightsDigests their weights' digests, or empty where the step has none
-     * @param validation its share of the validation of the weights
+     * @param last the last step, or null if the run started from it
+     * @param buckets the buckets whose primary is this member
+     * @param weightsDigests the digests of those buckets' weights, or empty if the step has no digest
+     * @param validation the member's share of the validation losses
      */
     record Finished(
             long generation,
@@ -52,8 +52,9 @@ public sealed interface StepNotice extends WireMessage {
     /**
      * Sent four times a second in every phase, whatever the device is doing.
      *
-     * @param savedThrough last step for which it has reported every checkpoint part that it will write; -1 outside a generation
-     * @param missing members (indices) whose frames it lacks
+     * @param savedThrough the last step for which the member has no more checkpoint parts to report, or -1 outside a
+     *     generation
+     * @param missing the indices of the members whose frames have not arrived
      */
     record Heartbeat(long generation, Progress progress, long savedThrough, List<Integer> missing)
             implements StepNotice {
@@ -62,42 +63,50 @@ public sealed interface StepNotice extends WireMessage {
         }
     }
 
-    /** The step cannot end in this generation; {@code missing} are the members (indices) whose frames it lacks. */
+    /**
+     * The step cannot complete in this generation. {@code missing} has the indices of the members whose frames have not
+     * arrived.
+     */
     record Overdue(long generation, long step, List<Integer> missing) implements StepNotice {
         public Overdue {
             missing = List.copyOf(missing);
         }
     }
 
-    /** The state of all buckets that it was to get while training went on is there; said after each step. */
+    /**
+     * The member has received all bucket state that was being copied to it during training. Repeated after each step.
+     */
     record Settled(long generation) implements StepNotice {}
 
     /**
-     * How fast it is; said every few steps. A coordinator that does not hear it names no slow workers.
+     * Reports the member's speed every few steps. It is needed only for straggler detection.
      *
-     * @param step the last one measured
-     * @param leavesNs the least that its leaves of a step took it since it last said so
+     * @param step the last step measured
+     * @param leavesNs the shortest time for one step's leaves since the previous report
      */
     record Computed(long generation, long step, long leavesNs) implements StepNotice {}
 
-    /** It could have begun a step this much earlier if it had had the data. Only metrics depend on it, so it is sent once. */
+    /**
+     * Reports how long a step was delayed by waiting for data. It is sent only once, because only metrics depend on it.
+     */
     record Waited(long generation, long step, long waitNs) implements StepNotice {}
 
     /**
-     * It cannot reach a peer over TCP, and sends gradients over UDP instead. Sent once per generation and peer.
+     * The member cannot reach a peer over TCP and sends gradients over UDP instead. Sent once per generation and peer.
      *
-     * @param peer index of the other member
+     * @param peer the index of the other member
      */
     record WithoutTcp(long generation, int peer, Reason reason) implements StepNotice {}
 
-    /** It cannot compute a step, and nobody could: the run has to end. */
+    /** A step failed in a way that would recur on any worker, so the run must end. */
     record Failed(long generation, String reason) implements StepNotice {}
 
     /**
-     * Its weights of a bucket that it holds are not those of the bucket's primary: the memory of one of them changed by itself.
+     * The member's weights for a bucket differ from the primary's, which means that the memory of one of them is
+     * corrupt.
      *
-     * @param step behind which the weights were compared
-     * @param primary index of the other member
+     * @param step the step after which the weights were compared
+     * @param primary the index of the primary
      */
     record Differs(long generation, long step, int bucket, int primary) implements StepNotice {}
 

@@ -3,22 +3,22 @@ package org.steelworks.core.protocol;
 import org.steelworks.core.frame.sbe.DataFrameDecoder;
 
 /**
- * What nodes and workers of this program speak with each other. Nodes of other builds are in one cluster where this is the
- * same; one that speaks another is not let in.
+ * The version of the protocol between nodes and workers. Different builds can share a cluster if their versions match.
+ * A node with another version cannot join.
  */
 public final class WireProtocol {
     /**
-     * Messages of the control link. One more whenever a build of before would misunderstand one of them, or cannot read one that
-     * it needs. One that it does not need, it drops and logs.
+     * The version of the control messages. Increment it whenever an older build would misinterpret a message, or could
+     * not read one that it needs. Older builds log and drop unknown messages that they do not need.
      */
     public static final int MESSAGES = 8;
 
-    /** Frames of the data plane: the version in {@code steel-frames.xml}. */
+    /** The version of the data-plane frames, from {@code steel-frames.xml}. */
     public static final int FRAMES = DataFrameDecoder.SCHEMA_VERSION;
 
     private WireProtocol() {}
 
-    /** Both, such as {@code 3.1}. */
+    /** Returns both versions, such as {@code 3.1}. */
     public static String version() {
         return MESSAGES + "." + FRAMES;
     }

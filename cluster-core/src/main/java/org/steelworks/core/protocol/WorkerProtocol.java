@@ -15,14 +15,14 @@ import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reward.AnsweredPrompt;
 
 /**
- * Between a run's coordinator and worker processes, by way of the worker's actor on its node. At most once, in order
- * per pair; every message is idempotent and sent again by its sender's state machine until answered; nothing survives
- * the end of the worker's process.
+ * Messages between a run's coordinator and the worker processes, relayed by each worker's actor on its node. Delivery
+ * is at most once, and ordered per sender and receiver. Messages are idempotent, and the sender's state machine resends
+ * them until answered. No message outlives the worker's process.
  */
 public final class WorkerProtocol {
     private WorkerProtocol() {}
 
-    /** To a worker process. */
+    /** A message to a worker process. */
     public sealed interface ToWorker extends WireMessage {}
 
     /** Take part in a run as {@code member}; answered by Offered or Refused. */
@@ -34,8 +34,8 @@ public final class WorkerProtocol {
     /**
      * Enter a generation; answered by Ready.
      *
-     * @param endpoints of the members, in their order
-     * @param feed of the shard supervisor that sends blocks
+     * @param endpoints the members' endpoints, in member order
+     * @param feed the endpoint of the shard supervisor that sends blocks
      */
     public record Enter(RunId run, GenerationPlan plan, List<Endpoint> endpoints, Endpoint feed) implements ToWorker {
         public Enter {
@@ -55,17 +55,17 @@ public final class WorkerProtocol {
     /** The node has a new actor system: report to {@code node} from now on. Answered by Up. */
     public record Reattach(ActorRef<FromWorker> node) implements ToWorker {}
 
-    /** From a worker process. */
+    /** A message from a worker process. */
     public sealed interface FromWorker extends WireMessage {}
 
-    /** The process is up; the first thing it says. */
+    /** The first message of a process, sent once it has started. */
     public record Up(ActorRef<ToWorker> worker, long pid) implements FromWorker {}
 
     /**
-     * What the process has counted since its start; said every few seconds, in a run or not.
+     * The process's counters, sent every few seconds even outside a run.
      *
-     * @param staleFrames frames of old generations that it dropped
-     * @param nativeArrays tensors that it has open now
+     * @param staleFrames the frames of old generations dropped since start-up
+     * @param nativeArrays the number of currently open tensors
      */
     public record Counted(long pid, long staleFrames, long nativeArrays) implements FromWorker {}
 
@@ -75,31 +75,35 @@ public final class WorkerProtocol {
     }
 
     /**
-     * It offers itself to the run; said again until a generation names it.
+     * The worker offers to join the run. Resent until a generation includes it.
      *
-     * @param inGeneration number of the generation it is in, 0 for none
-     * @param peakFlops what its device can do at most, FLOP/s; NaN where unknown
+     * @param inGeneration the worker's current generation, or 0 if it has none
+     * @param peakFlops the device's peak FLOP/s, or NaN if unknown
      */
     public record Offered(
             RunId run, Member member, Fingerprint fingerprint, Endpoint endpoint, long inGeneration, double peakFlops)
             implements FromMember {}
 
-    /** Answer to a repeated EnterRun while the worker is still allocating the run's memory. Its node alone reads it. */
+    /**
+     * The answer to a repeated EnterRun while the worker is still allocating the run's memory. Only the worker's node
+     * reads it.
+     */
     public record Opening(Member member, Progress progress) implements FromMember {}
 
-    /** It cannot take part. */
+    /** The worker cannot take part in the run. */
     public record Refused(RunId run, Member member, Reason reason) implements FromMember {}
 
     /**
-     * The control link works, and its data plane does not: it cannot take part until that is mended. Ahead of Stopped it is said after a
-     * short wait already, and counts only where the generation ends because somebody was late.
+     * The worker's control link works but its data plane does not, so it cannot take part until that is fixed. Just
+     * before Stopped, this is sent after only a short wait, and it then counts only if the generation ends because of a
+     * timeout.
      */
     public record Unreached(RunId run, Member member, Reason reason) implements FromMember {}
 
     /** Answer to Stop. */
     public record Stopped(RunId run, Member member, long number, StopReport report) implements FromMember {}
 
-    /** A notice of its step machine. */
+    /** Carries a notice from the member's step machine. */
     public record Notified(RunId run, Member member, StepNotice notice) implements FromMember {}
 
     /** The outcome of writing a member's part of a checkpoint. */
@@ -112,7 +116,7 @@ public final class WorkerProtocol {
         long step();
     }
 
-    /** Its primary buckets of {@code step} are on disk. */
+    /** The member's primary buckets for {@code step} are on disk. */
     public record Saved(
             RunId run,
             Member member,
@@ -128,10 +132,10 @@ public final class WorkerProtocol {
         }
     }
 
-    /** Answers that the run's model wrote, for people: nothing waits for them, and what is lost stays lost. */
+    /** Generated answers, for display only. Nothing waits for this message, and it is not resent. */
     public record Answered(RunId run, Member member, AnsweredPrompt prompt) implements FromMember {}
 
-    /** It could not save its part. */
+    /** The member failed to save its checkpoint part. */
     public record SaveFailed(RunId run, Member member, long generation, long step, String reason)
             implements PartReport {}
 }

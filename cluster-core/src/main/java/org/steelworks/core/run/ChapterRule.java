@@ -9,16 +9,20 @@ import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.spec.ClusterSpec.OtherMachines;
 
 /**
- * Whether a run goes on with workers whose fingerprint is not its own. Their bits are others, so that it does in a new
- * chapter or not at all; and never while a worker of its own is there, so that a stranger among them changes nothing.
+ * Decides whether a run continues on workers with a different fingerprint. Their results are not bit-identical, so this
+ * requires a new chapter. It never happens while a worker with the run's fingerprint is available, so one mismatched
+ * worker has no effect.
  */
 final class ChapterRule {
-    /** Where a new chapter was asked for, a worker of the run's own fingerprint is waited for so long. */
+    /** How long to wait for a worker with the run's fingerprint if a new chapter was requested. */
     static final long ASKED_NS = 2_000_000_000L;
-    /** The same where the recipe has {@code cluster.other_machines: chapter}: a machine may be starting again. */
+    /**
+     * The wait under {@code cluster.other_machines: chapter} without a request. It is longer because a machine may be
+     * rebooting.
+     */
     static final long UNASKED_NS = 60_000_000_000L;
 
-    /** What the run is told. */
+    /** The outcome of the rule. */
     sealed interface Decision {
         Reason reason();
     }
@@ -32,12 +36,12 @@ final class ChapterRule {
     private ChapterRule() {}
 
     /**
-     * Decides.
+     * Decides whether to begin a new chapter.
      *
-     * @param asked whether a new chapter was asked for
-     * @param own workers of the run's fingerprint that are there
-     * @param others fingerprints of the workers that were refused, in the order in which they came
-     * @param aloneNs how long only such workers have been there
+     * @param asked whether a new chapter was requested
+     * @param own the number of available workers with the run's fingerprint
+     * @param others the fingerprints of the refused workers, in order of arrival
+     * @param aloneNs how long only refused workers have been available
      */
     static Decision decide(boolean asked, OtherMachines recipe, int own, List<Fingerprint> others, long aloneNs) {
         if (others.isEmpty()) {
@@ -58,7 +62,7 @@ final class ChapterRule {
                 most, (asked ? ReasonCode.CHAPTER_ASKED : ReasonCode.CHAPTER_BY_RECIPE).of(patienceNs / 1_000_000_000));
     }
 
-    /** The first one of those that are equally common. */
+    /** Returns the most common fingerprint. Ties go to the earliest. */
     private static Fingerprint mostCommon(List<Fingerprint> others) {
         Map<Fingerprint, Integer> counts = new LinkedHashMap<>();
         others.forEach(other -> counts.merge(other, 1, Integer::sum));

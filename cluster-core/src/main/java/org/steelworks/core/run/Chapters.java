@@ -12,8 +12,8 @@ import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.run.machine.Doubt;
 
 /**
- * The chapter that a run is in, and the change to the next one: after replicas have differed or a shard was damaged, or when only workers with another
- * fingerprint are left. Owned by the coordinator's thread.
+ * Tracks a run's current chapter and starts the next one: after replicas diverge, after a shard is found corrupt, or
+ * when only workers with another fingerprint are left. Confined to the coordinator's thread.
  */
 final class Chapters {
     private final RunAssignment assignment;
@@ -27,7 +27,7 @@ final class Chapters {
     private Chapter chapter;
     private boolean turning;
 
-    /** A rollback that the folder demands and that has not begun, or null. */
+    /** A rollback that is recorded in the run folder but has not started, or null. */
     private Doubt inherited;
 
     Chapters(
@@ -51,9 +51,9 @@ final class Chapters {
     }
 
     /**
-     * Starts the rollback that the folder demands, if there is one. No worker has been admitted yet.
+     * Starts the rollback recorded in the run folder, if any. Called before any worker is admitted.
      *
-     * @param fingerprint the chapter's, or that of the first worker if no checkpoint is left to say it
+     * @param fingerprint the chapter's fingerprint, or the first worker's if no remaining checkpoint records it
      */
     void rollBackInherited(Fingerprint fingerprint) {
         if (inherited == null) {
@@ -64,7 +64,10 @@ final class Chapters {
         inherited = null;
     }
 
-    /** The folder decides, for it may come from elsewhere; the journal knows the fingerprint before there is a checkpoint. */
+    /**
+     * Reconciles the two sources. The folder takes precedence because it may have been copied from elsewhere. The
+     * journal supplies the fingerprint until there is a checkpoint.
+     */
     private Chapter ofFolder(Chapter journalled, Chapter found) {
         boolean same = journalled.number() == found.number() && journalled.step() == found.step();
         Chapter known = found.fingerprint() == null && same ? journalled : found;
@@ -85,15 +88,15 @@ final class Chapters {
     }
 
     /**
-     * What workers are told. A request for a new chapter may give them a newer arithmetic. Their
-     * fingerprints then differ from the run's, which starts the chapter.
+     * Returns the setup to send to workers. A request for a new chapter may select a newer {@code Arithmetic}. The
+     * workers' fingerprints then differ from the run's, which starts the chapter.
      */
     RunSetup setup() {
         RunSetup current = assignment.setup().matching(chapter.fingerprint());
         return resumed && strangers.asked() ? current.with(current.arithmetic().inRequestedChapter()) : current;
     }
 
-    /** Whether the files are beginning another chapter: until then no worker joins. */
+    /** Whether storage is switching to a new chapter. No worker joins until it has finished. */
     boolean isTurning() {
         return turning;
     }
@@ -115,7 +118,7 @@ final class Chapters {
         return Optional.empty();
     }
 
-    /** Starts a chapter at the last state that is not in doubt. */
+    /** Starts a chapter at the last trusted state. */
     void rollBack(Doubt doubt) {
         turn(
                 ports.distrust(chapter, doubt.trusted(), doubt.reason().english()),
@@ -143,7 +146,7 @@ final class Chapters {
                         : new RunCoordinator.FilesFailed(doing, failure));
     }
 
-    /** The files are in the next chapter. Journals it, and runs {@code then} once that is durable. */
+    /** Journals a chapter that storage has begun, and runs {@code then} once the event is durable. */
     void onBegun(Chapter next, Runnable then) {
         chapter = next;
         journal.accept(new RunDriver.Step(begun(next), () -> {

@@ -6,7 +6,7 @@ import org.apache.pekko.actor.typed.DispatcherSelector;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.steelworks.core.reason.Reason;
 
-/** A coordinator as its files see it. */
+/** Adapts the coordinator actor to the callbacks that the run's storage needs. */
 final class CoordinatorHost implements RunPorts.Host {
     private final ActorContext<RunCoordinator.Command> context;
     private final ActorRef<RunCoordinator.Command> self;

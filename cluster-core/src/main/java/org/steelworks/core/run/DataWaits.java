@@ -6,7 +6,9 @@ import org.steelworks.core.generation.StableStep;
 import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.run.machine.RunNotice;
 
-/** The longest time that any member waited for the data of each step, and whether these waits slow the run down. Pure. */
+/**
+ * Tracks the longest wait of any member for each step's data, and reports when data loading slows the run. Does no I/O.
+ */
 final class DataWaits {
     /** A window has at least this much step time and this many steps, so that one slow read raises no alert. */
     private static final long WINDOW_NS = 30_000_000_000L;
@@ -17,7 +19,7 @@ final class DataWaits {
 
     private final Consumer<RunNotice> events;
 
-    /** By step, until it is recorded. Members stop when too many steps are unrecorded. */
+    /** The longest wait for each unrecorded step. Bounded, because members pause when too many steps are unrecorded. */
     private final TreeMap<Long, Long> waitsNs = new TreeMap<>();
 
     private long generation;
@@ -30,7 +32,7 @@ final class DataWaits {
         this.events = events;
     }
 
-    /** Each generation is judged anew, because it may have another feed. */
+    /** Resets the statistics for a new generation, which may have another feed. */
     void generation(long number) {
         generation = number;
         slow = false;
@@ -44,7 +46,7 @@ final class DataWaits {
         }
     }
 
-    /** Returns the step with the longest wait of any member. */
+    /** Returns a copy of the step whose data wait is the longest of any member. */
     StableStep record(StableStep step) {
         long longest = Math.max(step.blocksWaitNs(), waitsNs.getOrDefault(step.step(), 0L));
         waitsNs.headMap(step.step(), true).clear();

@@ -15,14 +15,15 @@ import org.steelworks.core.spec.RunSpec;
 import org.steelworks.core.spec.TrainSpec;
 
 /**
- * What a coordinator is to run.
+ * The specification of the run that a coordinator manages.
  *
- * @param setup what workers must know, with the arithmetic of the run's first chapter
- * @param plan what generations are formed by
- * @param workers how many workers it may claim
- * @param fence fencing number of the scheduler that starts it
- * @param otherMachines what follows when only workers of another fingerprint than the run's are there
- * @param newChapter whether it was asked for that the run goes on with such workers; until its next step is recorded
+ * @param setup the workers' configuration, with the arithmetic of the run's first chapter
+ * @param plan the settings for forming generations
+ * @param workers the maximum number of workers to claim
+ * @param fence the fencing number of the scheduler that starts the coordinator
+ * @param otherMachines the policy if only workers with another fingerprint are available
+ * @param newChapter whether the user asked to continue on such workers. The request lasts until the next step is
+ *     recorded
  */
 public record RunAssignment(
         RunSetup setup,
@@ -31,29 +32,28 @@ public record RunAssignment(
         long fence,
         ClusterSpec.OtherMachines otherMachines,
         boolean newChapter) {
-    /** The same, with what was asked for. */
     public RunAssignment withNewChapter(boolean asked) {
         return new RunAssignment(setup, plan, workers, fence, otherMachines, asked);
     }
 
-    /** The same, but it never turns to workers with another fingerprint. */
+    /** Returns a copy that never switches to workers with another fingerprint. */
     public RunAssignment withinChapter() {
         return new RunAssignment(setup, plan, workers, fence, ClusterSpec.OtherMachines.WAIT, false);
     }
 
-    /** The same for a run that began with this arithmetic. */
+    /** Returns a copy for a run that began with this arithmetic. */
     public RunAssignment begunWith(Arithmetic arithmetic) {
         return new RunAssignment(setup.with(arithmetic), plan, workers, fence, otherMachines, newChapter);
     }
 
     /**
-     * The assignment of a training recipe. The number of members is bounded by what is claimed, so that it can change
-     * while the run goes on.
+     * Creates the assignment for a training recipe. Only the number of claimed slots limits the number of members, so
+     * the run can be rescaled while it trains.
      *
-     * @param checkpoints absolute folder of the run's checkpoints
-     * @param weightsDigestEvery steps between digests of the weights
-     * @param snapshotDue whether the state after a step is to be saved
-     * @param validationBatches micro-batches of a validation, 0 for none
+     * @param checkpoints the absolute path of the run's checkpoint folder
+     * @param weightsDigestEvery the steps between weight digests
+     * @param snapshotDue whether to save the state after a given step
+     * @param validationBatches the micro-batches per validation, or 0 for no validation
      */
     public static RunAssignment of(
             RunId run,

@@ -31,32 +31,36 @@ import org.steelworks.core.protocol.SlotProtocol.ToSlot;
 import org.steelworks.core.reason.Reason;
 
 /**
- * Coordinates one run: claims worker slots, forms generations, has decisions recorded and tells the job scheduler how it
- * goes. Not on the path of a step: a successor reads the journal, asks the workers, and training does not notice.
+ * Coordinates one run: claims worker slots, forms generations, records decisions and reports progress to the job
+ * scheduler. It is not on the critical path of a step. A restarted coordinator reads the journal and queries the
+ * workers without interrupting training.
  *
- * <p>Everything that changes the run's future is in the journal before anybody hears of it. Ends itself by an exception
- * when journal or files fail; the parent starts it again. After {@link RunUpdate.Finished}, {@link RunUpdate.Stopped} or
- * {@link RunUpdate.Failed} it only lets workers go and waits to be stopped.
+ * <p>Every decision that affects the run is journalled before it is announced. If the journal or storage fails, the
+ * actor throws and its parent restarts it. After {@link RunUpdate.Finished}, {@link RunUpdate.Stopped} or
+ * {@link RunUpdate.Failed}, it only releases workers and waits to be stopped.
  *
- * <p>States: opening (files) → running (claims, {@link RunDriver}) → closing (files) → over.
+ * <p>States: opening storage → running (see {@link RunDriver}) → closing storage → done.
  */
 public final class RunCoordinator extends EventSourcedBehavior<RunCoordinator.Command, RunEvent, RunState> {
     private static final Duration TICK = Duration.ofMillis(20);
     private static final String NAME_PREFIX = "run-";
 
-    /** Messages; outsiders send {@link Asked}, {@link DataWait}, {@link FeedMoved}, {@link ShardDamaged} and {@link GetStatus}. */
+    /**
+     * The coordinator's messages. Other actors send {@link Asked}, {@link DataWait}, {@link FeedMoved},
+     * {@link ShardDamaged} and {@link GetStatus}.
+     */
     public sealed interface Command {}
 
-    /** What the job scheduler asks. */
+    /** A command from the job scheduler. */
     public record Asked(RunCommand command) implements Command {}
 
-    /** How the run goes; not answered before its files are open. */
+    /** Requests the run's status. The reply is deferred until the run's files are open. */
     public record GetStatus(ActorRef<RunStatus> replyTo) implements Command {}
 
-    /** A change of the data is in the run's files, durably, and waits for its place. */
+    /** A data change is durable in the run's files and must be assigned a step. */
     public record DataWait() implements Command {}
 
-    /** Blocks come from elsewhere now; {@code reason} says from where and why. */
+    /** The feed has moved. {@code reason} gives its new location and the cause. */
     public record FeedMoved(Reason reason) implements Command {}
 
     /** A damaged shard is recorded in the run's files. */
@@ -125,14 +129,14 @@ public final class RunCoordinator extends EventSourcedBehavior<RunCoordinator.Co
         this.clock = clock;
     }
 
-    /** The coordinator's behaviour; it needs a journal. */
+    /** Creates the coordinator's behaviour. The actor system must have a persistence journal. */
     public static Behavior<Command> create(
             RunAssignment assignment, RunPorts ports, RunFeed feed, ActorRef<RunUpdate> parent, Clock clock) {
         return Behaviors.setup(context -> Behaviors.withTimers(
                 timers -> new RunCoordinator(context, timers, assignment, ports, feed, parent, clock)));
     }
 
-    /** The same as the job scheduler starts it. */
+    /** Like {@link #create}, but accepts the job scheduler's commands directly. */
     public static Behavior<RunCommand> launch(
             RunAssignment assignment, RunPorts ports, RunFeed feed, ActorRef<RunUpdate> parent, Clock clock) {
         return Behaviors.transformMessages(
@@ -208,7 +212,7 @@ public final class RunCoordinator extends EventSourcedBehavior<RunCoordinator.Co
                 .build();
     }
 
-    // ---- beginning
+    // ---- start-up
 
     private Effect<RunEvent, RunState> onBegin(RunState state, Begin begin) {
         if (state.fence() > assignment.fence()) {
@@ -225,7 +229,7 @@ public final class RunCoordinator extends EventSourcedBehavior<RunCoordinator.Co
         if (ended != null
                 && ended.completed()
                 && ended.step() < assignment.plan().lastStep()) {
-            // what was completed was a stage of a fork's replay, so the run goes on as after a stop
+            // Only one stage of a fork's replay was completed, so the run resumes as it would after a stop.
             events.add(new RunEvent.Ended(assignment.fence(), ended.step(), false, ""));
         }
         events.add(new RunEvent.Started(assignment.fence(), clock.millis()));
@@ -275,7 +279,7 @@ public final class RunCoordinator extends EventSourcedBehavior<RunCoordinator.Co
                 "run " + run() + ": " + failed.what() + " failed: " + message(failed.failure()), failed.failure());
     }
 
-    /** Lets the life see an input, then makes durable what it decided and only then lets others hear of it. */
+    /** Passes an input to the driver, persists the resulting events, and only then runs their side effects. */
     private Effect<RunEvent, RunState> after(Runnable input) {
         input.run();
         life.settle();
@@ -297,7 +301,7 @@ public final class RunCoordinator extends EventSourcedBehavior<RunCoordinator.Co
         });
     }
 
-    // ---- the end
+    // ---- shutdown
 
     private void close() {
         timers.cancelAll();
@@ -314,7 +318,9 @@ public final class RunCoordinator extends EventSourcedBehavior<RunCoordinator.Co
         return Effect().none();
     }
 
-    /** The run has ended: whoever still serves it is let go, and late questions have the same answer. */
+    /**
+     * Handles messages after the run has ended: releases slots that accept a claim late, and repeats the final result.
+     */
     private Effect<RunEvent, RunState> onAfterEnd(RunState state, Command command) {
         if (command instanceof Told told && told.message() instanceof SlotProtocol.Claimed claimed) {
             claimed.slot().tell(new SlotProtocol.Release(run(), "the run has ended"));

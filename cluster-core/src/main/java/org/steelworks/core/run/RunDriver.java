@@ -25,18 +25,21 @@ import org.steelworks.core.run.machine.CoordinatorPort;
 import org.steelworks.core.run.machine.RunNotice;
 
 /**
- * Drives a run's {@link CoordinatorMachine}: passes inputs to it and carries out its effects. What must be durable first is
- * collected as {@link Step}s. Owned by the coordinator's thread.
+ * Drives a run's {@link CoordinatorMachine}: passes inputs to it and carries out its effects. Effects that must wait
+ * for a journal write are collected as {@link Step}s. Confined to the coordinator's thread.
  */
 final class RunDriver implements CoordinatorPort {
-    /** A stop waits so long for the workers of the running generation, whose newest state is then saved. */
+    /**
+     * How long after start-up a stop waits for the running generation's workers to register, so that their newest state
+     * is saved.
+     */
     private static final long STOP_GRACE_NS = 5_000_000_000L;
-    /** The same where the node ends: its own workers offer themselves at once or have no state. */
+    /** The shorter grace period on node shutdown. The node's own workers either register at once or have no state. */
     private static final long SUSPEND_GRACE_NS = 1_500_000_000L;
-    /** A run without workers says so after so long: forming a generation passes through that state. */
+    /** The delay before a lack of workers is reported, since forming a generation briefly passes through that state. */
     private static final long WAITING_TOLD_NS = 2_000_000_000L;
 
-    /** An event to be journalled, and what follows once it is durable. */
+    /** An event to journal, and the action to run once it is durable. */
     record Step(RunEvent event, Runnable then) {}
 
     private final RunAssignment assignment;
@@ -113,7 +116,7 @@ final class RunDriver implements CoordinatorPort {
         return System.nanoTime();
     }
 
-    // ---- what the actor asks
+    // ---- queries from the actor
 
     boolean hasSteps() {
         return !steps.isEmpty();
@@ -125,7 +128,7 @@ final class RunDriver implements CoordinatorPort {
         return taken;
     }
 
-    /** What the parent is to hear at the end. */
+    /** Returns the final update for the parent, or null until the run ends. */
     RunUpdate result() {
         return result;
     }
@@ -143,7 +146,7 @@ final class RunDriver implements CoordinatorPort {
                 !waitingTold.isEmpty() ? waitingTold.english() : plan == null ? "waiting for workers" : plan.reason());
     }
 
-    /** After each input: tells feed, files and watchers what is new. */
+    /** Publishes changes to the feed, storage and parent. Called after each input. */
     void settle() {
         GenerationPlan plan = machine.plan();
         boolean inForce = machine.phase() == CoordinatorMachine.Phase.FORMING
@@ -237,7 +240,7 @@ final class RunDriver implements CoordinatorPort {
         if (message instanceof WorkerProtocol.Offered offered && offered.run().equals(run)) {
             chapters.rollBackInherited(offered.fingerprint());
             if (chapters.isTurning() && !machine.isRegistered(offered.member())) {
-                // it offers itself again when its slot is claimed again
+                // The worker registers again when its slot is next claimed.
                 roster.letGo(slot, "the run begins a new chapter first");
             } else {
                 roster.onOffered(slot, offered, durable > 0);
@@ -283,7 +286,7 @@ final class RunDriver implements CoordinatorPort {
         }));
     }
 
-    /** The node ends. That is not in the journal: whoever takes the run up goes on with it. */
+    /** Handles node shutdown. It is not journalled, so the next coordinator resumes the run. */
     void onSuspend() {
         if (!stopAsked && !suspends && result == null) {
             suspends = true;
@@ -292,7 +295,9 @@ final class RunDriver implements CoordinatorPort {
         }
     }
 
-    /** With a plan but no workers yet, those that train may still be about to register with their newest state. */
+    /**
+     * Applies a pending stop, unless the workers of a recovered plan may still be about to register with newer state.
+     */
     private void stopWhenDue() {
         boolean early = machine.phase() == CoordinatorMachine.Phase.WAITING
                 && machine.plan() != null
@@ -322,7 +327,7 @@ final class RunDriver implements CoordinatorPort {
         return result == null && !chapters.isTurning();
     }
 
-    /** The files are in the next chapter. Who was refused is asked again. */
+    /** Handles a chapter that storage has begun. Refused slots are claimed again. */
     void onChapter(Chapter next, Reason why) {
         if (result != null) {
             return;
@@ -365,14 +370,20 @@ final class RunDriver implements CoordinatorPort {
         journalWhenRecorded();
     }
 
-    /** What the data are will not change by itself: the run is saved and ends, and can be resumed once they are mended. */
+    /**
+     * Saves and fails the run, because a data error will not go away by itself. The run can be resumed once the data is
+     * fixed.
+     */
     void onFeedFailed(String reason) {
         if (result == null) {
             machine.onFailure(ReasonCode.FEED_FAILED.of(reason), nowNs());
         }
     }
 
-    /** The run fails, even at its last step. It saves first, because it may not have read the shard. The files decide that. */
+    /**
+     * Fails the run, even at its last step. It saves first because it may not have read the shard, which storage
+     * determines later.
+     */
     void onShardDamaged(Reason why) {
         if (result == null) {
             damage = why;
@@ -380,19 +391,19 @@ final class RunDriver implements CoordinatorPort {
         }
     }
 
-    /** Why files take no steps at present; empty once they do. */
+    /** Records why storage cannot write steps at present. An empty reason means that it can again. */
     void onFilesWait(Reason reason) {
         filesWait = reason;
     }
 
-    /** A change of the data is in the files: it comes in as soon as may be. */
+    /** Applies a stored data change as soon as possible. */
     void onDataWait() {
         if (result == null) {
             machine.onDataWaits(nowNs());
         }
     }
 
-    /** Another node feeds the run: members hear of it with the next generation. */
+    /** Handles a move of the feed to another node. Members receive its address with the next generation. */
     void onFeedMoved(Reason reason) {
         if (result == null) {
             event(fed(reason));
@@ -440,7 +451,7 @@ final class RunDriver implements CoordinatorPort {
         machine.saves().onFailed(step, why, nowNs());
     }
 
-    // ---- what the machine causes
+    // ---- effects of the state machine
 
     @Override
     public void stop(Member member, long number) {
@@ -521,8 +532,8 @@ final class RunDriver implements CoordinatorPort {
     }
 
     /**
-     * The plan says through which step history is recorded: that has to be true on disk before the plan is, or a
-     * successor would leave a gap.
+     * Journals the plan only after the steps that it declares as recorded are on disk. Otherwise a restarted
+     * coordinator would leave a gap in the ledger.
      */
     @Override
     public void journal(GenerationPlan plan) {
@@ -608,7 +619,7 @@ final class RunDriver implements CoordinatorPort {
         end(step, false, new RunUpdate.Failed(step, reason), reason);
     }
 
-    /** Without a checkpoint: no worker has state, or what it has is in doubt. */
+    /** Fails the run without a checkpoint, because the workers' state is absent or suspect. */
     private void giveUp(Reason reason) {
         event(new RunNotice(
                 RunNotice.Type.FAILED, machine.number(), "", Math.max(0, machine.accepted()), reason, Double.NaN));

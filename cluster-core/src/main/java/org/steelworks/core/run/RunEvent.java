@@ -6,39 +6,40 @@ import org.steelworks.core.generation.Fingerprint;
 import org.steelworks.core.generation.GenerationPlan;
 
 /**
- * What a run's journal keeps. Each event carries the {@code fence} of the scheduler that started its writer; events of
- * an older fence than one before them do not count. Fields are only ever added, with a meaning for their absence.
+ * An event in a run's journal. Each carries the {@code fence} of the scheduler that started its writer. An event with a
+ * lower fence than an earlier event is ignored. Fields may only be added, and their absence must have a defined
+ * meaning.
  */
 public sealed interface RunEvent {
     long fence();
 
-    /** A coordinator took over; after a stop this begins the run's next life. */
+    /** A coordinator took over. After a stop, this resumes the run. */
     record Started(long fence, long atMs) implements RunEvent {}
 
     /** Workers of the run must have this fingerprint. */
     record FingerprintTaken(long fence, Fingerprint fingerprint) implements RunEvent {}
 
     /**
-     * The run goes on with workers of another fingerprint, from the checkpoint of the chapter's opening step: steps beyond it
-     * count no more. The run's folder has been in the chapter since before this.
+     * The run continues in a new chapter, from the checkpoint of the chapter's opening step. Later steps are
+     * superseded. The run folder switches to the chapter before this event is written.
      */
     record ChapterBegun(long fence, Chapter chapter) implements RunEvent {}
 
     /**
-     * A generation that members may hear of from now on.
+     * A generation was formed and may now be announced to its members.
      *
-     * @param feed where its members ask for blocks; null in journals that do not say
+     * @param feed the endpoint from which members request blocks, or null if the journal does not record it
      */
     record GenerationFormed(long fence, GenerationPlan plan, Endpoint feed) implements RunEvent {}
 
-    /** The user wants the run to end. */
+    /** The user asked to stop the run. */
     record StopRequested(long fence) implements RunEvent {}
 
     /**
      * The run ended.
      *
-     * @param completed false where it was stopped before its last step
-     * @param failure why it could not go on, or empty
+     * @param completed false if it was stopped before its last step
+     * @param failure the cause of the failure, or empty
      */
     record Ended(long fence, long step, boolean completed, String failure) implements RunEvent {}
 }

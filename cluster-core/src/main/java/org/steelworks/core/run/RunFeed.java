@@ -8,21 +8,22 @@ import org.steelworks.core.id.RunId;
 import org.steelworks.core.reason.Reason;
 
 /**
- * Whoever sends blocks of samples to the members of a run. Called by the run's coordinator; returns at once. The
- * coordinator hears {@link RunCoordinator.FeedMoved} after the answers here have changed.
+ * The data loader that sends blocks to a run's members. Called by the coordinator, and never blocks. The coordinator
+ * receives {@link RunCoordinator.FeedMoved} after the endpoint or reason has changed.
  */
 public interface RunFeed {
-    /** Where members send their credits. */
+    /** Returns the endpoint to which members send their flow-control credits. */
     Endpoint endpoint();
 
-    /** Why there, a sentence for the events; empty where it is the coordinator's own node as ever. */
+    /** Explains the feed's location for the event log. Empty for the default, the coordinator's own node. */
     Reason reason();
 
     /**
-     * A generation is in force; older ones need nothing any more. Said again to a new coordinator's feed.
+     * Starts serving a generation and stops serving older ones. A restarted coordinator repeats this call.
      *
-     * @param members where they receive, in the generation's order
-     * @param failed told, on any thread, why no more blocks come: the run cannot go on with its data as they are
+     * @param members the members' endpoints, in the generation's order
+     * @param failed called on any thread with the cause if the feed fails, after which the run cannot continue with its
+     *     current data
      */
     void serve(RunId run, GenerationPlan plan, List<Endpoint> members, Consumer<String> failed);
 }

@@ -18,19 +18,20 @@ import org.steelworks.core.run.machine.Doubt;
 import org.steelworks.core.run.machine.RunNotice;
 
 /**
- * The files of a run, for its coordinator alone: called on the coordinator's thread, in order; every call returns at
- * once. A stage that fails means that the files can no longer be trusted to be written: the coordinator ends and is
- * started again with files opened anew.
+ * The coordinator's interface to a run's storage. Methods are called in order on the coordinator's thread and never
+ * block. A failed stage means that writes are no longer reliable, so the coordinator is restarted and reopens the
+ * files.
  */
 public interface RunPorts {
     /**
-     * What was found.
+     * The state found when the run's files are opened.
      *
-     * @param recorded last step that ledger and metrics both have
-     * @param published step of the newest checkpoint of this recipe whose checksums hold, 0 for none
-     * @param data where the newest changes of the data come in
-     * @param dataWait whether there are others that have no place yet
-     * @param chapter that the run is in, as its folder has it; the fingerprint is null where the folder does not say it
+     * @param recorded the last step in both the ledger and the metrics
+     * @param published the step of this recipe's newest checkpoint with valid checksums, or 0 if there is none
+     * @param data where the newest data changes take effect
+     * @param dataWait whether further data changes have not been assigned a step yet
+     * @param chapter the current chapter according to the folder. Its fingerprint is null if the folder does not record
+     *     it
      * @param validationMissing whether the last recorded step still lacks its validation
      * @param doubt why the run must roll back before it uses any state, or null
      */
@@ -44,90 +45,103 @@ public interface RunPorts {
             Doubt doubt) {}
 
     /**
-     * What changes of the data do from their place on, a sentence for the events; empty where there was none of the kind.
+     * Describes applied data changes for the event log. A field is empty if there was no change of its kind.
      *
-     * @param added of shards that were added
-     * @param mixed of other weights of the sets
+     * @param added describes the added shards
+     * @param mixed describes the new mixture weights
      */
     record DataEffect(String added, String mixed) {}
 
-    /** Where a generation without holders starts, and why there; no base where there is nothing to go on from. */
+    /**
+     * The base for a generation that has no state in memory, and why it was chosen. The base is null if the run cannot
+     * resume.
+     */
     record FoundBase(Base base, Reason reason) {}
 
-    /** What became of decisions. */
+    /** The result of recording steps. */
     sealed interface Outcome {}
 
-    /** Ledger and metrics have them on disk. */
+    /** The steps are on disk in the ledger and the metrics. */
     record Durable(RunProgress progress) implements Outcome {}
 
-    /** A step does not repeat what the ledger says of it: the run must not go on. */
+    /** A replayed step differs from its ledger entry, so the run must not continue. */
     record Differs(String reason) implements Outcome {}
 
-    /** The coordinator, as far as its files need it. */
+    /** Callbacks from storage to the coordinator. */
     interface Host {
-        /** Starts a child of the coordinator on the blocking dispatcher; its end is the coordinator's. */
+        /**
+         * Starts a child of the coordinator on the blocking dispatcher. If the child terminates, so does the
+         * coordinator.
+         */
         <T> ActorRef<T> spawn(Behavior<T> behavior, String name);
 
-        /** From any thread: a checkpoint is on this node's disk, and the files can take parts of the next one. */
+        /**
+         * Reports that a checkpoint is on this node's disk, and that storage can accept parts of the next one.
+         * Thread-safe.
+         */
         void stored(long step);
 
-        /** From any thread: a checkpoint is valid and on disk. */
+        /** Reports that a checkpoint is valid and on disk. Thread-safe. */
         void published(long step);
 
-        /** From any thread: why recorded steps do not get onto the disk, or empty once they do. */
+        /** Reports why steps cannot be written to disk, or an empty reason once they can. Thread-safe. */
         void waiting(Reason reason);
 
-        /** From any thread: there is no checkpoint of this step. */
+        /** Reports that the checkpoint of this step failed. Thread-safe. */
         void publishFailed(long step, Reason why);
     }
 
-    /** Opens or creates the files; the first call. */
+    /** Opens or creates the files. Must be called first. */
     CompletionStage<History> open();
 
-    /** The second call, once opened. */
+    /** Connects storage to the coordinator. Must be the next call after {@link #open} completes. */
     void start(Host host);
 
     /**
-     * A generation is in force; a save under way is given up unless the plan continues it.
+     * Announces a new generation. A save in flight is abandoned unless the plan continues it.
      *
-     * @param peakFlops what the device of one member can do at most, FLOP/s; NaN where unknown
+     * @param peakFlops the peak FLOP/s of one member's device, or NaN if unknown
      */
     void generation(GenerationPlan plan, Fingerprint fingerprint, double peakFlops);
 
     /** Writes steps, in order; completes once they are durable. */
     CompletionStage<Outcome> record(List<StableStep> steps);
 
-    /** Adds the result of its validation to the last recorded step, before any later step is written. */
+    /** Adds the validation loss to the last recorded step, before any later step is written. */
     void recordValidation(long step, double loss);
 
-    /** Makes what was recorded so far durable now rather than with the next group. */
+    /** Makes all recorded steps durable now instead of with the next group commit. */
     void flush();
 
     /**
-     * Gives the changes of the data that wait their place: behind {@code place.step()}, or behind the last step of the ledger
-     * where that is later. The feed serves what they make of the data from the next generation on.
+     * Schedules the pending data changes after {@code place.step()}, or after the ledger's last step if that is later.
+     * The feed serves the changed data from the next generation on.
      *
-     * @return completes with what that does once it is durable
+     * @return a description of the changes, once they are durable
      */
     CompletionStage<DataEffect> placeData(DataPlace place);
 
-    /** The newest valid checkpoint of this chapter, whose fingerprint is known; for the first one else the beginning. */
+    /**
+     * Finds the newest valid checkpoint of a chapter, whose fingerprint must be known. The first chapter falls back to
+     * the initial weights.
+     */
     CompletionStage<FoundBase> findBase(Chapter chapter);
 
     /**
-     * Begins the chapter after {@code present} for workers of another fingerprint, at the newest valid checkpoint or the
-     * beginning: what is recorded beyond that is superseded.
+     * Begins the chapter after {@code present}, for workers with another fingerprint. It starts from the newest valid
+     * checkpoint or the initial weights, and supersedes later records.
      *
-     * @return completes once that is durable
+     * @return the new chapter, once it is durable
      */
     CompletionStage<Chapter> beginChapter(Chapter present, Fingerprint fingerprint);
 
     /**
-     * Goes back behind a step from which on the run's state is in doubt: the chapter after {@code present}, for workers of the same
-     * fingerprint, begins at the newest valid checkpoint of a step up to {@code trusted}, or the beginning. Later ones are set aside.
+     * Rolls back suspect state by beginning the chapter after {@code present} with the same fingerprint. It starts from
+     * the newest valid checkpoint at or before step {@code trusted}, or from the initial weights. Later checkpoints are
+     * set aside.
      *
-     * @param why a sentence for the ledger
-     * @return completes once that is durable
+     * @param why the explanation to write to the ledger
+     * @return the new chapter, once it is durable
      */
     CompletionStage<Chapter> distrust(Chapter present, long trusted, String why);
 
@@ -141,12 +155,12 @@ public interface RunPorts {
      */
     void part(WorkerProtocol.PartReport part, boolean timed);
 
-    /** Gives up the checkpoint of a step and removes its parts. */
+    /** Abandons the checkpoint of a step and removes its parts. */
     void abandonSave(long step);
 
-    /** Answers that the run's model wrote, in any order and maybe again. */
+    /** Records answers that the model generated. They may arrive in any order and more than once. */
     void answered(AnsweredPrompt prompt);
 
-    /** Makes everything durable and closes; the last call, may be repeated. */
+    /** Makes everything durable and closes the files. Must be the last call, and is idempotent. */
     CompletionStage<Done> close();
 }

@@ -1,14 +1,13 @@
 package org.steelworks.core.run;
 
 /**
- * The newest durable step of a run.
+ * The metrics of a run's newest durable step.
  *
- * @param loss mean over the step's leaves
- * @param learningRate rate of the step
- * @param gradNorm before clipping
- * @param tokensPerSecond of the run, all workers together
- * @param workers members of the generation
- * @param generation its number
+ * @param loss the mean over the step's leaves
+ * @param gradNorm the gradient norm before clipping
+ * @param tokensPerSecond the total throughput of all workers
+ * @param workers the number of members in the generation
+ * @param generation the generation's number
  */
 public record RunProgress(
         long step,

@@ -5,13 +5,13 @@ import org.steelworks.core.generation.Chapter;
 import org.steelworks.core.generation.GenerationPlan;
 
 /**
- * A run as its journal tells it.
+ * The state of a run, rebuilt from its journal.
  *
- * @param fence newest fencing number seen
- * @param plan newest generation, or null
- * @param feed where its members ask for blocks, or null where that is not known
- * @param chapter that the run is in; its fingerprint is null before the first worker
- * @param ended how the present life ended, or null
+ * @param fence the highest fencing number seen
+ * @param plan the newest generation's plan, or null
+ * @param feed the endpoint from which members request blocks, or null if unknown
+ * @param chapter the current chapter, whose fingerprint is null until the first worker registers
+ * @param ended how the run ended, or null if it is active or has been resumed
  */
 record RunState(
         long fence, GenerationPlan plan, Endpoint feed, Chapter chapter, boolean stopRequested, RunEvent.Ended ended) {

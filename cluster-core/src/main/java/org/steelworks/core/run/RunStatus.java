@@ -6,14 +6,13 @@ import org.steelworks.core.id.RunId;
 import org.steelworks.core.run.machine.CoordinatorMachine;
 
 /**
- * A run as its coordinator sees it now.
+ * A snapshot of a run's status, from its coordinator.
  *
- * @param phase of the coordinator
- * @param generation number of the newest generation, 0 before the first
- * @param members of that generation
- * @param claimed workers that serve this run, members or not
- * @param step last step handed to ledger and metrics
- * @param device kind of device that its members compute on: {@code cpu} or {@code cuda}
+ * @param generation the number of the newest generation, or 0 before the first
+ * @param members the members of that generation
+ * @param claimed the number of workers claimed by this run, including non-members
+ * @param step the last step passed to the ledger and metrics
+ * @param device the members' device type: {@code cpu} or {@code cuda}
  * @param reason why the newest generation was formed, or why there is none
  */
 public record RunStatus(

@@ -15,20 +15,23 @@ import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
 
 /**
- * The worker slots of the cluster as one run sees them: which it claims, which serve it, and who lives there. No more
- * slots are claimed than the run was granted; a slot whose process is away for long does not count, so that a spare one
- * can stand in. Owned by the coordinator's thread.
+ * One run's view of the cluster's worker slots: the claim state of each slot and the member running in it. The run
+ * claims no more slots than it was granted. A slot whose process has been absent for long does not count, so that a
+ * spare can replace it. Confined to the coordinator's thread.
  */
 final class SlotTable {
-    /** A claim without an answer is said again after so long. */
+    /** The interval at which an unanswered claim is resent. */
     static final long CLAIM_AGAIN_NS = 500_000_000L;
-    /** A slot that is busy, was let go or gives no answer is asked again after so long. */
+    /** The delay before a busy, released or unresponsive slot is claimed again. */
     static final long REST_NS = 5_000_000_000L;
-    /** One whose machine others do not reach is asked again after so long, doubled each time, since the run pauses for it. */
+    /**
+     * The delay before a slot that its peers cannot reach is claimed again. It doubles each time, because every attempt
+     * pauses the run.
+     */
     static final long KEPT_OUT_NS = 60_000_000_000L;
 
     private static final int KEPT_OUT_DOUBLINGS = 5;
-    /** A claimed slot may be without a member for so long, such as while its process restarts, before a spare is taken. */
+    /** How long a claimed slot may have no member, for example during a process restart, before a spare is claimed. */
     static final long ABSENT_NS = 10_000_000_000L;
 
     private enum Claim {
@@ -73,7 +76,7 @@ final class SlotTable {
     private final Map<Member, Endpoint> endpoints = new HashMap<>();
     private double peakFlops = Double.NaN;
 
-    /** The slots there are now; answers the members whose slots are gone. */
+    /** Updates the set of existing slots, and returns the members whose slots are gone. */
     List<Member> listed(Set<ActorRef<ToSlot>> present) {
         List<Member> lost = new ArrayList<>();
         slots.values().removeIf(slot -> {
@@ -88,7 +91,7 @@ final class SlotTable {
         return lost;
     }
 
-    /** The slots to claim now, so that {@code limit} serve the run. */
+    /** Returns the slots to claim now so that the run has {@code limit} of them. */
     List<ActorRef<ToSlot>> toClaim(int limit, long nowNs) {
         List<ActorRef<ToSlot>> claims = new ArrayList<>();
         for (Slot slot : inOrder()) {
@@ -114,9 +117,10 @@ final class SlotTable {
     }
 
     /**
-     * Slots that serve the run beyond {@code limit}: those without a member first, then the last ones.
+     * Returns the held slots in excess of {@code limit}, choosing slots without a member first and then the highest
+     * worker IDs.
      *
-     * @param holders workers whose state the run may need; they are never surplus
+     * @param holders workers whose state the run may need, which are never surplus
      */
     List<ActorRef<ToSlot>> surplus(int limit, Set<WorkerId> holders, long nowNs) {
         List<Slot> held = new ArrayList<>(
@@ -139,7 +143,7 @@ final class SlotTable {
         return surplus;
     }
 
-    /** A slot serves the run; false where it is not listed any more. */
+    /** Records that a slot accepted the claim. Returns false if the slot is no longer listed. */
     boolean claimed(ActorRef<ToSlot> ref, WorkerId worker, long nowNs) {
         Slot slot = slots.get(ref);
         if (slot == null) {
@@ -152,7 +156,7 @@ final class SlotTable {
         return true;
     }
 
-    /** The slot serves another run, or was let go by this one. */
+    /** Backs off from a slot that another run holds or that this run has released. */
     void rests(ActorRef<ToSlot> ref, long nowNs) {
         Slot slot = slots.get(ref);
         if (slot != null) {
@@ -160,7 +164,7 @@ final class SlotTable {
         }
     }
 
-    /** The slot's worker cannot take part at present. */
+    /** Excludes a slot temporarily, with exponential backoff. */
     void keptOut(ActorRef<ToSlot> ref, Reason why, long nowNs) {
         Slot slot = slots.get(ref);
         if (slot != null) {
@@ -170,7 +174,7 @@ final class SlotTable {
         }
     }
 
-    /** The slot's worker cannot take part in this run, whatever happens. */
+    /** Excludes a slot whose worker is incompatible with this run. */
     void refused(ActorRef<ToSlot> ref, Reason why, long nowNs) {
         Slot slot = slots.get(ref);
         if (slot != null) {
@@ -179,7 +183,7 @@ final class SlotTable {
         }
     }
 
-    /** Whoever was refused may be claimed again: the run takes other workers now. */
+    /** Makes refused slots claimable again, because the run now accepts different workers. */
     void pardon() {
         for (Slot slot : slots.values()) {
             if (slot.claim == Claim.REFUSED) {
@@ -188,7 +192,7 @@ final class SlotTable {
         }
     }
 
-    /** Workers that serve the run now. */
+    /** Returns the number of slots that have a member. */
     int living() {
         return (int) slots.values().stream().filter(slot -> slot.member != null).count();
     }
@@ -198,7 +202,7 @@ final class SlotTable {
         return slot != null && slot.claim == Claim.HELD;
     }
 
-    /** A process offered itself at a slot that serves the run. */
+    /** Records the worker process that has registered in a held slot. */
     void lives(ActorRef<ToSlot> ref, Member member, Endpoint endpoint, double peak) {
         Slot slot = slots.get(ref);
         if (slot.member != null && !slot.member.equals(member)) {
@@ -217,8 +221,8 @@ final class SlotTable {
     }
 
     /**
-     * What one device of the run can do at most, FLOP/s: the most that any member measured, because members have equal
-     * fingerprints and a busy machine measures too little. NaN where none said.
+     * Returns the peak FLOP/s of one device, or NaN if no member has reported it. This is the maximum over all members,
+     * because they have equal fingerprints and a busy machine underestimates it.
      */
     double peakFlops() {
         return peakFlops;
@@ -232,13 +236,13 @@ final class SlotTable {
         }
     }
 
-    /** The slot a member lives in, or null. */
+    /** Returns a member's slot, or null. */
     ActorRef<ToSlot> slotOf(Member member) {
         Slot slot = find(member);
         return slot == null ? null : slot.ref;
     }
 
-    /** The member that lives in a slot, or null. */
+    /** Returns a slot's member, or null. */
     Member memberOf(ActorRef<ToSlot> ref) {
         Slot slot = slots.get(ref);
         return slot == null ? null : slot.member;
@@ -252,7 +256,7 @@ final class SlotTable {
         return endpoint;
     }
 
-    /** Slots that serve the run or are asked to. */
+    /** Returns the slots that are held or have a pending claim. */
     List<ActorRef<ToSlot>> claims() {
         return inOrder().stream()
                 .filter(slot -> slot.claim == Claim.HELD || slot.claim == Claim.ASKED)
@@ -265,7 +269,7 @@ final class SlotTable {
                 slots.values().stream().filter(slot -> slot.claim == Claim.HELD).count();
     }
 
-    /** Why no slot at all can serve this run: all there are refused. Empty while that is not so. */
+    /** Returns the reasons if every slot is refused, otherwise an empty reason. */
     Reason allRefused() {
         boolean all = !slots.isEmpty() && slots.values().stream().allMatch(slot -> slot.claim == Claim.REFUSED);
         return all ? refusals() : Reason.NONE;
@@ -275,7 +279,7 @@ final class SlotTable {
         return Reason.all(inOrder().stream().map(slot -> slot.refusal).toList());
     }
 
-    /** What a run that has no workers waits for, in a sentence. */
+    /** Describes what a run without enough workers is waiting for. */
     Reason waitingFor(int needed) {
         if (slots.isEmpty()) {
             return ReasonCode.NO_SLOTS.of();

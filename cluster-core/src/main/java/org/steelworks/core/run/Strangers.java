@@ -9,7 +9,10 @@ import org.steelworks.core.generation.Fingerprint;
 import org.steelworks.core.protocol.SlotProtocol.ToSlot;
 import org.steelworks.core.spec.ClusterSpec.OtherMachines;
 
-/** Workers that a run refused because of their fingerprint, for {@link ChapterRule}. Owned by the coordinator's thread. */
+/**
+ * Tracks the workers that a run refused because of their fingerprint, as input to {@link ChapterRule}. Confined to the
+ * coordinator's thread.
+ */
 final class Strangers {
     private final RunAssignment assignment;
     private final Map<ActorRef<ToSlot>, Fingerprint> refused = new LinkedHashMap<>();
@@ -25,17 +28,17 @@ final class Strangers {
         refused.put(slot, fingerprint);
     }
 
-    /** The slots there are now. */
+    /** Drops refused slots that no longer exist. */
     void listed(Set<ActorRef<ToSlot>> present) {
         refused.keySet().retainAll(present);
     }
 
-    /** Whether a new chapter is asked for. */
+    /** Whether a new chapter has been requested. */
     boolean asked() {
         return asked;
     }
 
-    /** What was asked for has been had, or was not needed. */
+    /** Clears the request for a new chapter once it is fulfilled or proves unnecessary. */
     void settled() {
         asked = false;
     }
@@ -45,7 +48,7 @@ final class Strangers {
         aloneSinceNs = -1;
     }
 
-    /** @param own workers of the run's fingerprint that are there */
+    /** @param own the number of available workers that have the run's fingerprint */
     ChapterRule.Decision decide(int own, long nowNs) {
         if (own > 0 || refused.isEmpty()) {
             aloneSinceNs = -1;
@@ -60,7 +63,7 @@ final class Strangers {
                 aloneSinceNs < 0 ? 0 : nowNs - aloneSinceNs);
     }
 
-    /** Whether the run may yet go on with those that it refused: it is not given up then. */
+    /** Whether the run may still continue with the refused workers, in which case it must not fail yet. */
     boolean mayJoin() {
         return !refused.isEmpty() && (asked || assignment.otherMachines() != OtherMachines.WAIT);
     }

@@ -17,8 +17,8 @@ import org.steelworks.core.run.machine.CoordinatorMachine;
 import org.steelworks.core.run.machine.RunNotice;
 
 /**
- * Claims worker slots for a run, admits or refuses their workers, and tells the {@link CoordinatorMachine} who comes and goes. Owned by
- * the coordinator's thread.
+ * Claims worker slots for a run, admits or refuses their workers, and reports joins and departures to the
+ * {@link CoordinatorMachine}. Confined to the coordinator's thread.
  */
 final class WorkerRoster {
     /** If every slot refuses for this long, the run fails instead of waiting for others. */
@@ -82,7 +82,7 @@ final class WorkerRoster {
         }
         long now = nowNs();
         Set<WorkerId> holders = machine.possibleHolders();
-        // a slot names its worker only when it is claimed, so any of them may be a missing holder's
+        // A slot reports its worker ID only when claimed, so any slot may belong to a missing holder.
         boolean searching = !holders.isEmpty() && machine.phase() == CoordinatorMachine.Phase.WAITING;
         for (ActorRef<ToSlot> slot : slots.toClaim(searching ? Integer.MAX_VALUE : limit, now)) {
             slot.tell(new SlotProtocol.Claim(chapters.setup(), inbox));
@@ -106,7 +106,7 @@ final class WorkerRoster {
         slot.tell(new SlotProtocol.Release(run, why));
     }
 
-    /** What a slot says about itself or its process. */
+    /** Handles a slot's message about itself or its process. */
     void onTold(SlotProtocol.FromSlot message) {
         if (message instanceof SlotProtocol.Claimed claimed) {
             if (!slots.claimed(claimed.slot(), claimed.worker(), nowNs())) {
@@ -166,7 +166,10 @@ final class WorkerRoster {
         slot.tell(new SlotProtocol.Release(run, why.english()));
     }
 
-    /** Excludes an unreachable worker. Its slot is claimed again later, because a fixed network sends no signal. */
+    /**
+     * Excludes an unreachable worker. Its slot is claimed again later, because nothing signals that the network has
+     * been repaired.
+     */
     void keepOut(ActorRef<ToSlot> slot, Member member, Reason why) {
         exclude(member, why);
         slots.keptOut(slot, why, nowNs());

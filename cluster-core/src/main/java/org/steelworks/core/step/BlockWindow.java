@@ -6,7 +6,7 @@ import java.util.TreeMap;
 
 /** Prefetches the token blocks of a member's leaves for the current step and the next few. */
 final class BlockWindow {
-    /** Steps whose blocks are asked for ahead of the one being computed. */
+    /** The number of steps to prefetch after the current one. */
     private static final int BLOCKS_AHEAD = 2;
 
     private final Seat seat;

@@ -5,9 +5,11 @@ import java.util.BitSet;
 import java.util.function.IntPredicate;
 
 /**
- * Of which step this member has each bucket's state and compute weights; -1 while something else is written over them. Updates and loads
- * that are under way on the device write whatever happens to their generation: what is given up meanwhile is safe to fill again
- * only once they have ended.
+ * Tracks the step of each bucket's optimizer state and compute weights on this member. The version is -1 while the data
+ * is being overwritten.
+ *
+ * <p>Updates and loads in flight on the device keep writing even if their generation ends. Invalidated buckets can be
+ * refilled safely only after those writes finish.
  */
 final class BucketVersions {
     private final long[] state;
@@ -47,7 +49,9 @@ final class BucketVersions {
         return of(state, step);
     }
 
-    /** The same, with those that have it once updates and loads under way are done. */
+    /**
+     * Returns the buckets that have the state of {@code step}, or will have it once pending updates and loads finish.
+     */
     BitSet statesSoonOf(long step) {
         BitSet soon = of(state, step);
         soon.or(updating);
@@ -55,7 +59,7 @@ final class BucketVersions {
         return soon;
     }
 
-    /** Buckets with the weights of a step, or that have them once updates under way are done. */
+    /** Returns the buckets that have the weights of {@code step}, or will have them once pending updates finish. */
     BitSet weightsSoonOf(long step) {
         BitSet soon = of(weights, step);
         soon.or(updating);
@@ -86,14 +90,14 @@ final class BucketVersions {
         weights[bucket] = step;
     }
 
-    /** Forgets the state of all other buckets. */
+    /** Invalidates the state of buckets that do not match {@code kept}. */
     void keepStateOf(IntPredicate kept) {
         for (int b = 0; b < state.length; b++) {
             state[b] = kept.test(b) ? state[b] : -1;
         }
     }
 
-    /** Something else is written over it from now on. */
+    /** Invalidates a bucket that is about to be overwritten. */
     void forget(int bucket) {
         stateIsOf(bucket, -1);
     }
@@ -107,7 +111,7 @@ final class BucketVersions {
         draining = writes > 0;
     }
 
-    // ---- writes under way
+    // ---- pending writes
 
     boolean isUpdating() {
         return !updating.isEmpty();
@@ -121,12 +125,14 @@ final class BucketVersions {
         return writes > 0;
     }
 
-    /** Whether something still writes what was given up, so that nothing new may come in. */
+    /**
+     * Returns whether writes to invalidated buckets are still in flight. No new data may be accepted until they finish.
+     */
     boolean isDraining() {
         return draining;
     }
 
-    /** Counts a load that is about to be queued. Returns false if one that gives the same is queued already. */
+    /** Registers a load that is about to be queued. Returns false if a pending load already covers it. */
     boolean startLoad(int bucket, boolean withState) {
         if (loadingState.get(bucket) || (!withState && loadingWeights.get(bucket))) {
             return false;
@@ -154,14 +160,18 @@ final class BucketVersions {
         return loadingState.get(bucket) || loadingWeights.get(bucket);
     }
 
-    /** @return all buckets that the update is for */
+    /** Registers an update and returns all buckets that are being updated. */
     int[] update(BitSet buckets) {
         updating.or(buckets);
         writes++;
         return updating.stream().toArray();
     }
 
-    /** @param lost buckets whose update could not be made */
+    /**
+     * Records a finished update.
+     *
+     * @param lost the buckets that could not be updated
+     */
     void updated(int[] buckets, BitSet lost, long step) {
         for (int b : buckets) {
             stateIsOf(b, lost.get(b) ? -1 : step);
@@ -169,7 +179,11 @@ final class BucketVersions {
         updating.clear();
     }
 
-    /** A load or an update has ended. @return whether it was the last one that wrote what had been given up */
+    /**
+     * Records the end of a load or an update.
+     *
+     * @return whether this completes draining
+     */
     boolean writeEnded() {
         writes--;
         boolean drained = draining && writes == 0;

@@ -5,7 +5,7 @@ import java.util.LinkedHashSet;
 import java.util.Set;
 import java.util.function.BiConsumer;
 
-/** Weights and states that peers asked for before the step they are of was applied: they are sent once it is. */
+/** Holds peers' requests for the weights or state of a step that is not yet applied. They are answered once it is. */
 final class EarlyAsks {
     private record Ask(int peer, Item item) {}
 
@@ -21,12 +21,12 @@ final class EarlyAsks {
         asks.clear();
     }
 
-    /** The item was sent without waiting for the whole step. */
+    /** Drops a request whose item was sent before the whole step was applied. */
     void remove(int peer, Item item) {
         asks.remove(new Ask(peer, item));
     }
 
-    /** Hands over what was asked for of {@code step}, and forgets that and all older. */
+    /** Passes the requests for {@code step} to {@code send}, then drops them and all older ones. */
     void applied(long step, BiConsumer<Integer, Item> send) {
         for (Iterator<Ask> all = asks.iterator(); all.hasNext(); ) {
             Ask ask = all.next();

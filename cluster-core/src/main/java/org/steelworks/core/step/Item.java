@@ -3,13 +3,13 @@ package org.steelworks.core.step;
 import org.steelworks.core.leaf.LeafTree;
 
 /**
- * Names one payload of a generation. Items are idempotent: the same item always has the same bytes.
+ * Identifies a payload within a generation. The same item always has the same bytes, so resending is idempotent.
  *
- * @param kind what it is
- * @param step the step it belongs to, or the step whose outcome it carries (WEIGHTS, STATE)
- * @param bucket bucket ordinal; -1 for PREPARED
- * @param level level of the tree node; -1 except for GRADIENT
- * @param index index of the tree node; -1 except for GRADIENT
+ * @param kind the payload type
+ * @param step the step that it belongs to; for WEIGHTS and STATE, the step that produced it
+ * @param bucket the bucket ordinal, or -1 for PREPARED
+ * @param level the tree node's level for GRADIENT, otherwise -1
+ * @param index the tree node's index for GRADIENT, otherwise -1
  */
 public record Item(ItemKind kind, long step, int bucket, int level, int index) {
     public static Item gradient(long step, int bucket, LeafTree.Node node) {

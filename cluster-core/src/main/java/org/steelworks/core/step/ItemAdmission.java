@@ -63,7 +63,7 @@ final class ItemAdmission {
         boolean lacks = phase == Phase.CATCHING_UP
                 ? !buckets.hasWeights(b, progress.decided())
                 : buckets.weights(b) < progress.decided() && !seat.isPrepared();
-        // an update under way makes them, and would change these once more
+        // A pending update produces these weights itself, and would be applied on top of the received ones.
         boolean now = item.step() == progress.decided() && lacks && !buckets.isUpdating(b) && !buckets.isLoading(b);
         boolean soon = item.step() == seat.current().step && seat.isPrepared() && !buckets.hasWeights(b, item.step());
         boolean wanted = !buckets.isDraining() && (now || soon) && !seat.keeps(b);
@@ -73,7 +73,7 @@ final class ItemAdmission {
         return wanted;
     }
 
-    /** What this member waits for from each peer right now. */
+    /** Returns the items that this member is waiting for, by peer. */
     MissingItems missing() {
         MissingItems missing = new MissingItems(seat.members());
         for (int b = 0; b < buckets.count(); b++) {

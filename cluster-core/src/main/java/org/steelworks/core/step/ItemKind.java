@@ -1,6 +1,6 @@
 package org.steelworks.core.step;
 
-/** What members send one another on the data plane. */
+/** The types of payload that members exchange on the data plane. */
 public enum ItemKind {
     /** A subtree root of one bucket's gradient, to the bucket's primary. */
     GRADIENT,

@@ -9,28 +9,29 @@ import java.util.function.IntPredicate;
 import org.steelworks.core.generation.GenerationPlan;
 
 /**
- * Buckets that a member is to hold and whose state it lacks. It takes part in the steps meanwhile, with weights that the buckets'
- * primaries send it, and has the reduced gradients as any holder does. So the state of a bucket as of the last decided step makes it
- * a true holder, if it is there before the next decision; what comes later is asked for again at the next step.
+ * Fetches optimizer state in the background for buckets newly assigned to this member. Meanwhile the member trains with
+ * weights from the buckets' primaries, and receives reduced gradients like any holder. It becomes a full holder of a
+ * bucket if the state of the last decided step arrives before the next decision. Otherwise it requests the state again
+ * at the next step.
  *
- * <p>Steps wait for that only where they are too short: after {@link #PATIENCE} steps in which nothing came the member is not
- * prepared before a bucket's state is there.
+ * <p>Steps may be too short for a transfer. After {@link #PATIENCE} steps without an arrival, the member therefore
+ * delays its Prepared until one bucket's state has arrived.
  */
 final class LateState {
-    /** Buckets under way at once: what a step needs is not to queue behind many of them. */
+    /** The maximum number of concurrent state transfers, kept small so that they do not delay step traffic. */
     static final int AT_ONCE = 2;
 
     static final int PATIENCE = 3;
     private static final long ASK_AGAIN_NS = 400_000_000L;
 
     private final BitSet lacking = new BitSet();
-    /** When a bucket's state of the last decided step was asked for. */
+    /** The time of the last state request for each bucket, since the last decision. */
     private final Map<Integer, Long> askedNs = new HashMap<>();
 
     private boolean began;
     private int stepsInVain;
 
-    /** @param has whether a bucket's state is of the plan's base, or will be once updates under way are done */
+    /** @param has whether a bucket's state is at the plan's base step, or will be once pending updates finish */
     void enter(GenerationPlan plan, int me, IntPredicate has) {
         lacking.clear();
         for (int b = 0; b < plan.generation().buckets(); b++) {
@@ -50,12 +51,12 @@ final class LateState {
         return lacking.isEmpty();
     }
 
-    /** Whether there were such buckets in this generation and all are complete. */
+    /** Returns whether this generation started with missing state and all of it has arrived. */
     boolean settled() {
         return began && lacking.isEmpty();
     }
 
-    /** Whether the next decision is to wait for a bucket's state. */
+    /** Returns whether the next decision must wait for a bucket's state. */
     boolean holdsUp() {
         return !lacking.isEmpty() && stepsInVain >= PATIENCE;
     }
@@ -71,9 +72,9 @@ final class LateState {
     }
 
     /**
-     * Asks primaries for the state of a few buckets as of the last decided step.
+     * Requests the last decided step's state of a few buckets from their primaries.
      *
-     * @param ready whether a bucket's weights are of that step
+     * @param ready whether a bucket's weights are at that step
      */
     void askStates(GenerationPlan plan, long decided, IntPredicate ready, StepPort port, long nowNs) {
         int underWay = 0;

@@ -1,19 +1,19 @@
 package org.steelworks.core.step;
 
 /**
- * What a range of leaves says besides its gradient, in leaf order.
+ * The per-leaf results of a leaf range, other than its gradient, in leaf order.
  *
- * @param losses per leaf: the mean over its micro-batches, or a sum where the step's loss is a mean over targets
- * @param targets per leaf: how many targets count
- * @param figures sums for people, as many per leaf as the run's objective has; empty for plain text
+ * @param losses each leaf's mean loss over its micro-batches, or its summed loss if the step normalises by token
+ * @param targets each leaf's number of target tokens
+ * @param figures the objective's summed logging metrics, a fixed number per leaf; empty for pretraining
  */
 public record LeafSums(double[] losses, long[] targets, double[] figures) {
-    /** Without figures. */
+    /** Creates results without logging metrics. */
     public LeafSums(double[] losses, long[] targets) {
         this(losses, targets, new double[0]);
     }
 
-    /** Figures of one leaf. */
+    /** Returns the number of logging metrics per leaf. */
     public int figuresPerLeaf() {
         return losses.length == 0 ? 0 : figures.length / losses.length;
     }

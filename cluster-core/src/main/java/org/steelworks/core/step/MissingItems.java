@@ -3,9 +3,12 @@ package org.steelworks.core.step;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Items a member lacks, by the peer that should send them; bounded per peer, the rest is asked for next time. */
+/**
+ * The items that a member lacks, grouped by the peer that should send them. Items beyond the per-peer limit wait for
+ * the next request.
+ */
 final class MissingItems {
-    /** Most items of one request: a request fits one frame. */
+    /** The maximum number of items per request, so that a request fits in one frame. */
     static final int LIMIT = 256;
 
     private final List<List<Item>> byPeer = new ArrayList<>();

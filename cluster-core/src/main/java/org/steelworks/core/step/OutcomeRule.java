@@ -7,19 +7,17 @@ import org.steelworks.core.digest.Digest128;
 import org.steelworks.core.generation.Decision;
 
 /**
- * The outcome of a step from all members' Prepared frames. Losses are added in leaf order, sums of squares in bucket
- * order, so that the number of members changes nothing.
+ * Computes a step's outcome from all members' Prepared frames. Losses are summed in leaf order and squared norms in
+ * bucket order, so the result is independent of the number of members.
  */
 public final class OutcomeRule {
     /** PyTorch's guard in the clip coefficient: min(1, max / (norm + 1e-6)). */
     private static final double CLIP_EPSILON = 1e-6;
 
     /**
-     * What follows from a step's Prepared frames.
-     *
-     * @param decision the decision; also present when not finite, for its digest
-     * @param finite whether loss and gradient are finite
-     * @param reason what is not finite
+     * @param decision the decision; present even for a non-finite step, because its digest is needed
+     * @param finite whether the loss and gradient are finite
+     * @param reason describes the non-finite value
      */
     public record Outcome(Decision decision, boolean finite, String reason) {}
 
@@ -32,9 +30,9 @@ public final class OutcomeRule {
     /**
      * Decides a step.
      *
-     * @param appliedBefore AdamW's step count before it
-     * @param skip whether the step's update is to be left out
-     * @param prepared one share per member; together they cover buckets and leaves once
+     * @param appliedBefore AdamW's step count before this step
+     * @param skip whether to skip the update
+     * @param prepared one frame per member; together they cover each bucket and leaf once
      */
     public Outcome decide(long step, long appliedBefore, boolean skip, List<Prepared> prepared) {
         double[] losses = new double[spec.leaves()];
@@ -60,8 +58,8 @@ public final class OutcomeRule {
         for (double leafLoss : losses) {
             loss += leafLoss;
         }
-        // The reduced gradient is the mean over leaves. Where leaves are sums, the gradient of the mean over targets is
-        // that times leaves / targets.
+        // The reduced gradient is the mean over leaves. If leaf losses are sums, multiplying it by leaves / targets
+        // gives the gradient of the per-token mean.
         double divisor = spec.perToken() ? targets : spec.leaves();
         loss /= divisor;
         double toMean = spec.leaves() / divisor;
@@ -90,7 +88,7 @@ public final class OutcomeRule {
         return new Outcome(decision, finite, reason);
     }
 
-    /** The leaves' figures added in leaf order. */
+    /** Sums each logging metric in leaf order. */
     private static List<Double> sums(double[] figures, int leaves) {
         int each = figures.length / leaves;
         List<Double> sums = new ArrayList<>();
@@ -104,7 +102,7 @@ public final class OutcomeRule {
         return sums;
     }
 
-    /** The digest of the weights before the step of {@code prepared}, or null where they carry none. */
+    /** Returns the digest of the weights before the prepared step, or null if the frames carry no weight digests. */
     Digest128 weightsDigest(List<Prepared> prepared) {
         Digest128[] parts = new Digest128[spec.buckets()];
         for (Prepared share : prepared) {

@@ -4,18 +4,17 @@ import org.steelworks.core.digest.Digest128;
 import org.steelworks.core.generation.ValidationLosses;
 
 /**
- * What a member says once it has the reduced gradient of every bucket it holds: its share of what all members need to
- * decide the step alike.
+ * The message that a member broadcasts once it has the reduced gradient of every bucket that it holds. Each member
+ * derives the same decision from the full set of these messages.
  *
- * @param step the step
- * @param buckets ordinals of the buckets it is primary of, ascending
- * @param squares per such bucket the sum of squares of the reduced gradient, fp64
- * @param digests per such bucket the digest of the reduced gradient
- * @param firstLeaf first leaf it computed
- * @param leaves of the leaves it computed
- * @param weightsDigests per such bucket the digest of the weights before this step, where the step before has a
- *     weights digest; else empty
- * @param validation its share of the validation of the weights before this step
+ * @param buckets the ordinals of the sender's primary buckets, ascending
+ * @param squares the fp64 sum of squares of each primary bucket's reduced gradient
+ * @param digests the digest of each primary bucket's reduced gradient
+ * @param firstLeaf the first leaf that the sender computed
+ * @param leaves the results of the sender's leaves
+ * @param weightsDigests the digest of each primary bucket's weights before this step, or empty if the previous step has
+ *     no weights digest
+ * @param validation the sender's validation losses for the weights before this step
  */
 public record Prepared(
         long step,

@@ -15,9 +15,9 @@ final class Reductions {
     private final Seat seat;
     private final int buckets;
     private final StepPort port;
-    /** Reductions under way on the device, which sum in the memory of the roots that arrived. */
+    /** The number of reductions running on the device. They sum in place in the buffers of received roots. */
     private int running;
-    /** Those of them that belong to older generations: until they have ended no root may come in. */
+    /** The number of running reductions from older generations. No root may be accepted until they finish. */
     private int stale;
 
     Reductions(Seat seat, int buckets, StepPort port) {
@@ -61,7 +61,10 @@ final class Reductions {
         }
     }
 
-    /** Finishes a bucket's tree as its primary, or adds up what leaves this machine as its relay, once the roots are here. */
+    /**
+     * Starts a sum once its roots have arrived: the final reduction if this member is the bucket's primary, or the
+     * machine's partial sum if it is the relay.
+     */
     void tryAdd(int bucket) {
         Set<LeafTree.Node> present = seat.current().roots.get(bucket);
         if (present == null) {

@@ -1,8 +1,8 @@
 package org.steelworks.core.step;
 
 /**
- * When to ask for what is missing: 50 ms after the last progress, then twice as long each time up to 400 ms, so that a
- * slow peer is not flooded with questions it cannot answer yet.
+ * Schedules requests for missing items with exponential backoff. The first is due 50 ms after the last progress, and
+ * the delay doubles up to 400 ms so that a slow peer is not flooded.
  */
 final class RepairTimer {
     static final long FIRST_NS = 50_000_000L;

@@ -1,13 +1,16 @@
 package org.steelworks.core.step;
 
-/** A member's snapshots. It writes one at a time, and a step that has to be saved waits for the one before. */
+/**
+ * Tracks a member's checkpoint snapshots. Only one is written at a time, so a step that must be saved waits for the
+ * previous snapshot.
+ */
 final class SnapshotTurn {
     private long step = -1;
     private long generation;
     private boolean writing;
     private long named = -1;
 
-    /** The member enters a generation. The coordinator names a timed checkpoint again if one is still due. */
+    /** Clears the timed checkpoint on entering a generation. The coordinator requests it again if it is still due. */
     void generation() {
         named = -1;
     }
@@ -20,12 +23,12 @@ final class SnapshotTurn {
         return ofStep == named;
     }
 
-    /** Whether the snapshot of this step is under way or done, in a generation whose parts still count. */
+    /** Returns whether this step's snapshot is in progress or done, and began in generation {@code since} or later. */
     boolean has(long ofStep, long since) {
         return step == ofStep && generation >= since;
     }
 
-    /** Whether a snapshot is being written that no longer counts. */
+    /** Returns whether a snapshot from before generation {@code since} is still being written. */
     boolean isStale(long since) {
         return writing && generation < since;
     }
@@ -44,7 +47,7 @@ final class SnapshotTurn {
         writing = false;
     }
 
-    /** The last step for which nothing is left to report, given the last step that is applied. */
+    /** Returns the newest step, up to {@code applied}, through which no snapshot is pending. */
     long savedThrough(long applied) {
         return writing ? Math.min(applied, step - 1) : applied;
     }

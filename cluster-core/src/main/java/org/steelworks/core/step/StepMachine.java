@@ -19,19 +19,21 @@ import org.steelworks.core.progress.Progress;
 import org.steelworks.core.protocol.StepNotice;
 
 /**
- * A member's half of the step protocol: pure, single-threaded, driven by inputs with a time and acting through a
- * {@link StepPort}. Members decide steps among themselves; the coordinator is heard only when a generation ends.
+ * The member's side of the step protocol, as a pure, single-threaded state machine. Inputs carry the current time, and
+ * all effects go through a {@link StepPort}. Members decide steps among themselves and need the coordinator only to
+ * change generations.
  *
- * <p>Legal transitions: IDLE → CATCHING_UP (a plan names this member) → STEPPING (all state is of the base) →
- * FINISHING (the last step is applied); from any of these → STOPPED (the coordinator stops the generation) →
- * CATCHING_UP (the next plan). Whatever arrives from another generation is dropped before it gets here.
+ * <p>Transitions: IDLE → CATCHING_UP (a plan includes this member) → STEPPING (all state is at the base step) →
+ * FINISHING (the last step is applied). Any active phase → STOPPED (the coordinator stops the generation) → CATCHING_UP
+ * (the next plan). Frames from other generations are dropped before they reach this class.
  *
- * <p>Nobody can be two decided steps ahead of anybody, because step t + 1 needs everyone's Prepared(t + 1), sent after
- * deciding t: so two {@link StepState}s suffice, and a buffer of step t may be reused once Prepared(t) was sent.
+ * <p>No member can be two decided steps ahead of another: step t + 1 needs every member's Prepared(t + 1), which is
+ * sent only after deciding t. Two {@link StepState}s therefore suffice, and a buffer of step t may be reused once
+ * Prepared(t) is sent.
  *
- * <p>This class orders a step: compute, reduce, prepare, decide, apply. {@link CatchUp} fetches the base, {@link Reductions} sums
- * gradients, {@link ItemAdmission} and {@link ItemSender} exchange items with peers, {@link StepProgress} remembers what was decided, and
- * {@link StepReports} tells the coordinator.
+ * <p>This class sequences a step: compute, reduce, prepare, decide, apply. {@link CatchUp} fetches the base,
+ * {@link Reductions} sums gradients, {@link ItemAdmission} and {@link ItemSender} exchange items with peers,
+ * {@link StepProgress} tracks decisions, and {@link StepReports} reports to the coordinator.
  */
 public final class StepMachine {
     /** Phases of a member. */
@@ -72,8 +74,8 @@ public final class StepMachine {
     private long nextHeartbeatNs = Long.MIN_VALUE;
 
     /**
-     * @param self this life of this worker
-     * @param spec what the run's recipe says about steps
+     * @param self this worker's current incarnation
+     * @param spec the step settings from the recipe
      */
     public StepMachine(Member self, StepSpec spec, StepPort port) {
         this.self = self;
@@ -109,7 +111,7 @@ public final class StepMachine {
         return seat.index();
     }
 
-    /** The plan in force, or null. */
+    /** Returns the current plan, or null. */
     public GenerationPlan plan() {
         return seat.plan();
     }
@@ -192,7 +194,10 @@ public final class StepMachine {
         unrecorded.recorded(step);
     }
 
-    /** The coordinator names the step of a timed checkpoint. If that comes too late, this member's heartbeats show it. */
+    /**
+     * Handles the coordinator's request for a timed checkpoint at {@code step}. A late request is ignored, which the
+     * coordinator can see from the heartbeats.
+     */
     public void onSave(long generation, long step) {
         if (generation == generation()
                 && step > progress.decided()
@@ -211,10 +216,10 @@ public final class StepMachine {
         long decided = progress.decided();
         enter(decided >= plan.lastStep() ? Phase.FINISHING : Phase.STEPPING);
         port.report(new StepNotice.Ready(generation()));
-        // whoever has come copies state: what there is of it has to be equal first
+        // Joining members copy state from their peers, so check that the existing replicas agree.
         boolean shared = plan.base().source() == Base.Source.MEMBERS && seat.members() > 1 && phase == Phase.STEPPING;
         digest(progress.isDigested(spec) || shared);
-        // what is recorded already was validated before, and the beginning once the first step is recorded
+        // A recorded step was already validated. The initial weights count as validated once step 1 is recorded.
         boolean unrecordedBase = decided == 0
                 ? plan.recordedThrough() <= 0
                 : plan.decision() != null && decided > plan.recordedThrough();
@@ -261,7 +266,7 @@ public final class StepMachine {
         }
     }
 
-    /** The snapshot is written or has failed, and the coordinator was told. */
+    /** Called after a snapshot has succeeded or failed and the result was reported to the coordinator. */
     public void onSnapshotEnded(long nowNs) {
         snapshots.end();
         checkCaughtUp(nowNs);
@@ -273,7 +278,7 @@ public final class StepMachine {
         validation.want(due ? ValidationLosses.share(spec.validationBatches(), seat.index(), seat.members()) : null);
     }
 
-    /** As soon as all weights are those of the decided step. */
+    /** Starts a due validation once all weights are at the decided step. */
     private void tryValidate() {
         boolean ready = phase == Phase.STEPPING || phase == Phase.FINISHING;
         if (ready
@@ -284,7 +289,7 @@ public final class StepMachine {
         }
     }
 
-    /** The loss of the weights of {@code step} on one of this member's batches of the validation sets. */
+    /** Handles the loss of one validation batch, computed with the weights of {@code step}. */
     public void onValidated(long generation, long step, int batch, double loss, long nowNs) {
         if (generation != generation() || step != progress.decided() || !validation.done(batch, loss)) {
             return;
@@ -308,7 +313,7 @@ public final class StepMachine {
         port.digestWeights(generation(), progress.decided(), digests.begin(seat.primaryBuckets(), copies));
     }
 
-    /** Digests of the weights after {@code step}, of the buckets that were asked for. */
+    /** Handles the requested bucket digests of the weights after {@code step}. */
     public void onDigested(long generation, long step, Digest128[] made, long nowNs) {
         if (generation != generation() || step != progress.decided() || !digests.outstanding()) {
             return;
@@ -321,12 +326,12 @@ public final class StepMachine {
         }
     }
 
-    /** Buckets whose weights of the decided step their primaries have yet to send. */
+    /** Returns the buckets whose weights for the decided step have not arrived yet. */
     private BitSet awaitedWeights() {
         return buckets.withoutWeightsOf(progress.decided());
     }
 
-    /** A bucket came from the base's source. That may have been asked for in an earlier generation with the same base. */
+    /** Handles a bucket loaded from the base. An earlier generation with the same base may have requested it. */
     public void onLoaded(int bucket, boolean state, long nowNs) {
         if (endWrite(nowNs)) {
             return;
@@ -338,7 +343,7 @@ public final class StepMachine {
         checkCaughtUp(nowNs);
     }
 
-    /** Counts a write's end; true where what it wrote was given up meanwhile. */
+    /** Records the end of a write. Returns true if its result was invalidated in the meantime. */
     private boolean endWrite(long nowNs) {
         boolean givenUp = buckets.isDraining();
         if (buckets.writeEnded() && phase == Phase.CATCHING_UP) {
@@ -408,7 +413,7 @@ public final class StepMachine {
         }
     }
 
-    /** Roots of this machine are added up and can leave it. */
+    /** Called when this relay has summed its machine's roots, so the sum can be sent to the primary. */
     public void onSummed(long generation, long step, int bucket, LeafTree.Node node) {
         reductions.ended();
         if (isComputing(generation, step)) {
@@ -416,7 +421,7 @@ public final class StepMachine {
         }
     }
 
-    /** A bucket this member is primary of is reduced. */
+    /** Called when one of this member's primary buckets has been reduced. */
     public void onReduced(long generation, long step, int bucket, double square, Digest128 digest, long nowNs) {
         reductions.ended();
         if (!isComputing(generation, step)) {
@@ -427,8 +432,9 @@ public final class StepMachine {
     }
 
     /**
-     * A reduction or a sum ended without a result, because another member's root was gone from its memory. That member is dead or in a
-     * newer generation, so this generation is over: the bucket, whose roots are spoilt, waits for the next one.
+     * Called when a reduction or sum fails because a peer's root is no longer in that peer's memory. The peer is dead
+     * or in a newer generation, so this generation is over. The bucket's roots are now corrupt, and it waits for the
+     * next generation.
      */
     public void onReductionLost() {
         reductions.ended();
@@ -485,7 +491,8 @@ public final class StepMachine {
         reports.stable();
         seat.late().decided();
         progress.apply(new StableStep(outcomeDecision, durationNs, current.blocksWaitNs), seat.keptBuckets());
-        // not after the update: a member that holds nothing has no update, and would begin the next step first
+        // Request validation now, not after the update. A member without buckets has no update and would start the next
+        // step first.
         wantValidation(true);
         advance(nowNs);
     }
@@ -500,7 +507,10 @@ public final class StepMachine {
         }
     }
 
-    /** One bucket of the running update is in place, and was not lost. Its weights leave while the others are updated. */
+    /**
+     * Called when one bucket has been updated successfully. Its weights are sent while the other buckets are still
+     * updating.
+     */
     public void onUpdated(long step, int bucket) {
         if (phase == Phase.STEPPING && step == progress.decided()) {
             sender.onUpdated(step, bucket);
@@ -508,10 +518,10 @@ public final class StepMachine {
     }
 
     /**
-     * The update of {@code step} is in place in the buckets it was asked for.
+     * Called when the update of {@code step} has finished for the requested buckets.
      *
-     * @param lost those of them whose reduced gradient was gone from its primary's memory before it was read. That primary is in a
-     *     newer generation without this member, so this generation is over: the next one brings the state again
+     * @param lost the buckets whose reduced gradient left their primary's memory before it was read. That primary is in
+     *     a newer generation without this member, so this generation is over and the next one restores the state
      */
     public void onApplied(long step, int[] updated, BitSet lost, long nowNs) {
         if (endWrite(nowNs)) {
@@ -528,7 +538,7 @@ public final class StepMachine {
     }
 
     private void afterUpdate(long step, long nowNs) {
-        // before anything overwrites the weights
+        // Digest the weights before they are overwritten.
         digest(progress.isDigested(spec));
         if (savesAfter(step)) {
             snapshot();
@@ -546,14 +556,19 @@ public final class StepMachine {
         tryAddAll();
     }
 
-    // ---- frames of peers
+    // ---- frames from peers
 
-    /** Whether this member needs an item. If so, the memory that it goes to is invalid until the item has arrived. */
+    /**
+     * Returns whether this member needs an item. If so, the destination buffer is invalid until the item has arrived.
+     */
     public boolean claim(int peer, Item item) {
         return takes(item) && admission.claim(peer, item, phase);
     }
 
-    /** The weights of the last step are needed for its validation, by this member or by those to which it relays them. */
+    /**
+     * Returns whether the current phase accepts the item. A finishing member still accepts weights, which it or the
+     * peers that it relays to need for the final validation.
+     */
     private boolean takes(Item item) {
         return switch (phase) {
             case STEPPING, CATCHING_UP -> true;
@@ -562,15 +577,15 @@ public final class StepMachine {
         };
     }
 
-    /** Items are on their way: what is missing will come without being asked for. */
+    /** Called while items are arriving, to postpone resend requests. */
     public void onArriving(long nowNs) {
-        // late state says nothing of what a step needs
+        // A background state transfer does not show that the step's own items are arriving.
         if (phase != Phase.STEPPING || seat.late().isComplete()) {
             repair.progress(nowNs);
         }
     }
 
-    /** All bytes of an item this member wanted are in place. */
+    /** Called when a claimed item has arrived in full. */
     public void onItem(int peer, Item item, long nowNs) {
         if (!takes(item)) {
             return;
@@ -614,7 +629,6 @@ public final class StepMachine {
         }
     }
 
-    /** A peer's Prepared. */
     public void onPrepared(int peer, Prepared share, long nowNs) {
         if (!claim(peer, Item.prepared(share.step()))) {
             return;
@@ -624,7 +638,7 @@ public final class StepMachine {
         tryDecide(nowNs);
     }
 
-    /** A peer lacks items: those this member has are sent again. */
+    /** Handles a peer's resend request by sending the items that this member has. */
     public void onAsked(int peer, List<Item> missing) {
         if (phase != Phase.IDLE && phase != Phase.STOPPED) {
             sender.resend(peer, missing);
@@ -633,7 +647,7 @@ public final class StepMachine {
 
     // ---- time
 
-    /** Repairs what is missing for long and sends heartbeats. Call every few milliseconds. */
+    /** Requests overdue items and sends heartbeats. Call every few milliseconds. */
     public void onTick(long nowNs) {
         if (nowNs >= nextHeartbeatNs) {
             nextHeartbeatNs = nowNs + HEARTBEAT_NS;

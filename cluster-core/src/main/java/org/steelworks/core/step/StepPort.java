@@ -10,65 +10,86 @@ import org.steelworks.core.progress.Progress;
 import org.steelworks.core.protocol.StepNotice;
 
 /**
- * What a {@link StepMachine} causes. Every call returns at once; results come back as inputs of the machine. The worker
- * process implements it with a device and the data plane, the simulation with numbers and virtual time.
+ * The side effects of a {@link StepMachine}. Every call returns immediately, and results come back as inputs to the
+ * machine. The worker implements it with a device and the data plane, and the simulation with scalars and virtual time.
  */
 public interface StepPort {
     /**
-     * Compute the gradients of these leaves with weights of {@code step - 1}; answers rootReady and leavesDone.
+     * Computes the leaves' gradients with the weights of {@code step - 1}. Calls back {@link StepMachine#onRootReady}
+     * and {@link StepMachine#onLeavesDone}.
      *
-     * @param awaited buckets whose weights are still on their way: not to be read before {@link #weightsArrived} named them
+     * @param awaited the buckets whose weights are still in transit and must not be read before {@link #weightsArrived}
      */
     void compute(long generation, long step, LeafRange leaves, BitSet awaited);
 
-    /** The weights of an awaited bucket are in place. */
+    /** Signals that an awaited bucket's weights have arrived. */
     void weightsArrived(int bucket);
 
-    /** Give up a running computation or validation soon; its answers are not wanted any more. */
+    /** Asynchronously cancels a running computation or validation. Its results are no longer needed. */
     void cancelCompute();
 
-    /** Finish the leaf tree of a bucket from these roots and divide by the number of leaves; answers reduced, or reductionLost. */
+    /**
+     * Sums a bucket's leaf tree from these roots and divides by the number of leaves. Calls back
+     * {@link StepMachine#onReduced} or {@link StepMachine#onReductionLost}.
+     */
     void reduce(long generation, long step, int bucket, List<ExchangePlan.Root> roots);
 
-    /** Add up roots of this machine, to be sent from memory of their own; answers summed, or reductionLost. */
+    /**
+     * Sums this machine's roots into a separate send buffer. Calls back {@link StepMachine#onSummed} or
+     * {@link StepMachine#onReductionLost}.
+     */
     void sum(long generation, long step, int bucket, ExchangePlan.Sum sum);
 
-    /** Update the given buckets by the decision; answers updated for each, then applied, even when a generation ends. */
+    /**
+     * Runs the optimizer update on the buckets. Calls back {@link StepMachine#onUpdated} for each and then
+     * {@link StepMachine#onApplied}, even if the generation ends.
+     */
     void apply(Decision decision, int[] buckets);
 
-    /** Digest the weights of some buckets, all at {@code step}; answers digested. */
+    /** Digests the buckets' weights at {@code step}. Calls back {@link StepMachine#onDigested}. */
     void digestWeights(long generation, long step, int[] buckets);
 
-    /** Losses of the current weights on these batches of the validation sets; answers validated for each, in order. */
+    /**
+     * Computes the losses of these validation batches with the current weights. Calls back
+     * {@link StepMachine#onValidated} for each, in order.
+     */
     void validate(long generation, long step, LeafRange batches);
 
-    /** Fill master state of some buckets and compute weights of others from a base; answers loaded per bucket. */
+    /**
+     * Loads the master state of some buckets and the compute weights of others from a base. Calls back
+     * {@link StepMachine#onLoaded} for each.
+     */
     void load(long generation, Base base, List<Integer> states, List<Integer> weights);
 
-    /** Free the master state of all other buckets. Nothing reads or writes it any more, except a cancelled snapshot. */
+    /** Frees the master state of all buckets outside {@code held}. Only a cancelled snapshot may still access it. */
     void retainState(BitSet held);
 
-    /** Send an item whose bytes this member has. */
+    /** Sends an item that this member has. */
     void send(int peer, Item item);
 
-    /** Send Prepared to a peer. */
     void sendPrepared(int peer, Prepared prepared);
 
-    /** Ask a peer to send items again. */
+    /** Asks a peer to resend items. */
     void ask(int peer, List<Item> missing);
 
-    /** Ask for the blocks of these leaves, steps {@code first} to {@code last} inclusive. */
+    /** Requests the token blocks of these leaves for steps {@code first} to {@code last}, inclusive. */
     void wantBlocks(long generation, long first, long last, LeafRange leaves);
 
-    /** Save the buckets this member is primary of, all at {@code step}, without holding up training; answers snapshotEnded. */
+    /**
+     * Saves this member's primary buckets at {@code step} without blocking training. Calls back
+     * {@link StepMachine#onSnapshotEnded}.
+     */
     void snapshot(long generation, long step, long appliedSteps, int[] buckets);
 
-    /** Give up the snapshot under way soon; snapshotEnded still follows. */
+    /** Asynchronously cancels the running snapshot. {@link StepMachine#onSnapshotEnded} is still called. */
     void cancelSnapshot();
 
-    /** What the device is doing, and the progress counters. An operation that waits for awaited weights is idle. */
+    /**
+     * Returns the device's activity and progress counters. An operation that is blocked on incoming weights counts as
+     * idle.
+     */
     Progress progress();
 
-    /** Tell the run coordinator. */
+    /** Sends a notice to the coordinator. */
     void report(StepNotice notice);
 }

@@ -7,7 +7,7 @@ import org.steelworks.core.generation.GenerationPlan;
 import org.steelworks.core.generation.StableStep;
 import org.steelworks.core.generation.StopReport;
 
-/** How far a member has come: its last decided and prepared steps, and the generation of each. Outlives generations. */
+/** Tracks a member's last decided and prepared steps and the generation of each. It persists across generations. */
 final class StepProgress {
     private final BucketVersions buckets;
     private final UnrecordedSteps unrecorded;
@@ -19,11 +19,11 @@ final class StepProgress {
     private long decidedIn;
     private long prepared = -1;
     private long preparedIn;
-    /** Number of the newest generation whose base was taken; 0 before the first. */
+    /** The newest generation whose base was adopted, or 0 before the first. */
     private long enteredIn;
 
     private Decision decision;
-    /** The checkpoint or beginning that buckets were last loaded from, or null. */
+    /** The checkpoint or initial weights that buckets were last loaded from, or null. */
     private Base loadedFrom;
 
     StepProgress(BucketVersions buckets, UnrecordedSteps unrecorded, ValidationTurn validation, StepPort port) {
@@ -90,7 +90,7 @@ final class StepProgress {
             apply(StableStep.unmeasured(known), buckets.statesOf(decided));
             decidedIn = plan.decidedIn();
         } else if (!fromMembers || decided != target || outdated) {
-            // what an earlier generation loaded from the same checkpoint, or is still loading, stays valid
+            // Finished and pending loads of an earlier generation stay valid if the base is the same.
             if (decided != target || outdated || !base.equals(loadedFrom)) {
                 buckets.forgetAll();
                 validation.forget();

@@ -45,7 +45,7 @@ final class StepReports {
 
     /** Reports the speed of this member every few steps, and any wait for data. */
     void computed(long durationNs) {
-        // the wait of member 0 travels with its stable steps
+        // Member 0 reports its data wait as part of its stable steps.
         if (seat.index() != 0 && seat.current().blocksWaitNs > 0) {
             port.report(new StepNotice.Waited(seat.generation(), seat.current().step, seat.current().blocksWaitNs));
         }
@@ -56,7 +56,10 @@ final class StepReports {
         }
     }
 
-    /** Reports what is stable: all Prepared of the following step are in, so it can never be lost any more. */
+    /**
+     * Reports the stable steps, from member 0 only. A step is stable, and can no longer be lost, once every Prepared of
+     * the next step has arrived.
+     */
     void stable() {
         if (seat.index() != 0) {
             return;

@@ -6,17 +6,17 @@ import java.util.function.LongToDoubleFunction;
 import org.steelworks.core.digest.Digest128;
 
 /**
- * What a run's recipe says about steps: the same at every member.
+ * The step settings from a run's recipe, identical on every member.
  *
- * @param leaves V
- * @param buckets number of buckets
- * @param perToken whether the loss of a leaf is a sum, and the step's loss its mean over all targets
- * @param gradClip largest gradient norm, 0 or less for no clipping
- * @param learningRate rate of a step, from 1
- * @param weightsDigestEvery steps between digests of the weights in the ledger
- * @param snapshotDue whether the state after a step is to be saved
- * @param validationDue whether the weights after a step are to be validated; step 0 are those that training begins with
- * @param validationBatches micro-batches of a validation
+ * @param leaves the number of leaves per step
+ * @param buckets the number of buckets
+ * @param perToken whether leaf losses are sums and the step's loss is the mean over all target tokens
+ * @param gradClip the maximum gradient norm; 0 or less disables clipping
+ * @param learningRate maps a step, counted from 1, to its learning rate
+ * @param weightsDigestEvery steps between weight digests in the ledger
+ * @param snapshotDue whether to save the state after a step
+ * @param validationDue whether to validate the weights after a step; step 0 means the initial weights
+ * @param validationBatches micro-batches per validation
  * @param digestFold combines bucket digests in bucket order
  */
 public record StepSpec(

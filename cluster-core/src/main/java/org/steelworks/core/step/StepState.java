@@ -8,14 +8,14 @@ import java.util.Set;
 import org.steelworks.core.digest.Digest128;
 import org.steelworks.core.leaf.LeafTree;
 
-/** What one member knows of one undecided step. */
+/** A member's state for one undecided step. */
 final class StepState {
     final long step;
-    /** Per bucket whose roots this member gathers: subtree roots present, own and others'. */
+    /** The local and received subtree roots of each bucket that this member gathers. */
     final Map<Integer, Set<LeafTree.Node>> roots = new HashMap<>();
-    /** Subtree roots that this member has computed or added up, for peers that ask again. */
+    /** The subtree roots that this member computed or summed, and can resend. */
     final Set<Item> ownRoots = new HashSet<>();
-    /** Subtree roots that it adds up for its machine, or has. */
+    /** The relay sums that this member has started or finished. */
     final Set<Item> summing = new HashSet<>();
 
     final BitSet reducing = new BitSet();
@@ -25,9 +25,9 @@ final class StepState {
     final Prepared[] prepared;
     boolean computing;
     long computingNs;
-    /** Since when nothing but blocks was missing to compute it; negative while that is not so. */
+    /** The time at which the step became blocked only on token blocks, or negative if it has not. */
     long blocksMissedNs = -1;
-    /** How long that lasted. */
+    /** How long the step waited for token blocks. */
     long blocksWaitNs;
 
     LeafSums leaves;

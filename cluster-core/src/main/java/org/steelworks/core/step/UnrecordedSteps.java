@@ -9,7 +9,7 @@ import org.steelworks.core.generation.StableStep;
 
 /** Steps that a member has decided and the coordinator has not recorded yet, in order. */
 final class UnrecordedSteps {
-    /** Decisions kept until the coordinator has recorded them; a member that is full decides no more until it has. */
+    /** The maximum number of unrecorded steps. At the limit, the member pauses until the coordinator records some. */
     static final int LIMIT = 4096;
 
     private final Deque<StableStep> steps = new ArrayDeque<>();
@@ -26,19 +26,22 @@ final class UnrecordedSteps {
         return steps.size() >= LIMIT;
     }
 
-    /** The newest one, or -1. */
+    /** Returns the newest unrecorded step, or -1. */
     long last() {
         return steps.isEmpty() ? -1 : steps.peekLast().step();
     }
 
-    /** Ledger and metrics have all steps up to {@code step}. */
+    /** Drops the steps through {@code step}, which are now in the ledger and metrics. */
     void recorded(long step) {
         while (!steps.isEmpty() && steps.peekFirst().step() <= step) {
             steps.removeFirst();
         }
     }
 
-    /** What is known only after a step was decided is added to it, if it still waits; null for nothing. */
+    /**
+     * Attaches measurements taken after the decision, if {@code step} is still the newest unrecorded step. Null values
+     * are ignored.
+     */
     void measured(long step, Digest128 weightsDigest, Double validationLoss) {
         if (last() == step && weightsDigest != null) {
             steps.addLast(steps.removeLast().withWeightsDigest(weightsDigest));
@@ -48,7 +51,7 @@ final class UnrecordedSteps {
         }
     }
 
-    /** The newest one if it is {@code step}, else what its decision alone says. */
+    /** Returns the newest step if it is {@code step}, or else an unmeasured step built from the decision. */
     StableStep lastOr(long step, Decision decision) {
         return last() == step ? steps.peekLast() : StableStep.unmeasured(decision);
     }

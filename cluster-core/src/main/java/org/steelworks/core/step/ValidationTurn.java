@@ -7,8 +7,8 @@ import org.steelworks.core.generation.ValidationLosses;
 import org.steelworks.core.leaf.LeafRange;
 
 /**
- * A member's share of the validation of the last decided step. Losses of finished batches are kept until the weights change, so a
- * new generation does not compute them again. One thread.
+ * Tracks a member's share of the validation of the last decided step. Batch losses are cached until the weights change,
+ * so a new generation does not recompute them. Not thread-safe.
  */
 final class ValidationTurn {
     private final Map<Integer, Double> known = new HashMap<>();
@@ -17,10 +17,10 @@ final class ValidationTurn {
 
     private LeafRange running;
     private boolean skipped;
-    /** All batches of the share before this one are known. */
+    /** All batches of the share before this index have a cached loss. */
     private int next;
 
-    /** The weights have changed. */
+    /** Clears the cached losses because the weights have changed. */
     void forget() {
         known.clear();
         want(null);
@@ -34,7 +34,7 @@ final class ValidationTurn {
         skipped = false;
     }
 
-    /** The run is stopping: batches that are not known yet are not computed. */
+    /** Skips the remaining batches because the run is stopping. */
     void skipRest() {
         skipped = outstanding();
     }
@@ -71,7 +71,7 @@ final class ValidationTurn {
         return running;
     }
 
-    /** Takes in the loss of a batch. Returns whether it was the last one of the running range. */
+    /** Records a batch's loss. Returns whether it completes the running range. */
     boolean done(int batch, double loss) {
         if (running == null) {
             return false;

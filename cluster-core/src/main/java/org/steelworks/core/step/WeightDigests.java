@@ -7,8 +7,8 @@ import java.util.stream.IntStream;
 import org.steelworks.core.digest.Digest128;
 
 /**
- * Digests of the weights after a decided step, before anything overwrites them: of the buckets that this member is the primary of,
- * for the ledger, and of its copies of others' buckets, which are compared with those of their primaries. One thread.
+ * Holds the digests of the weights after a decided step. Digests of this member's primary buckets go into the ledger.
+ * Digests of its replicas are compared with those of their primaries. Not thread-safe.
  */
 final class WeightDigests {
     private static final Digest128[] NONE = {};
@@ -19,7 +19,7 @@ final class WeightDigests {
     private int primaries;
     private boolean outstanding;
 
-    /** Those of an earlier step count no more. */
+    /** Discards the digests of an earlier step. */
     void clear() {
         own = NONE;
         copies.clear();
@@ -27,11 +27,11 @@ final class WeightDigests {
     }
 
     /**
-     * Begins with others.
+     * Starts a new round of digests.
      *
-     * @param primary buckets that this member is the primary of
-     * @param copied buckets of others that it has, too
-     * @return all of them, in the order in which their digests are expected
+     * @param primary this member's primary buckets
+     * @param copied the buckets that it holds as replicas
+     * @return all these buckets, in the order in which their digests are expected
      */
     int[] begin(int[] primary, IntStream copied) {
         clear();
@@ -41,7 +41,7 @@ final class WeightDigests {
         return asked;
     }
 
-    /** Whether they are still made. */
+    /** Returns whether digests are still being computed. */
     boolean outstanding() {
         return outstanding;
     }
@@ -54,12 +54,12 @@ final class WeightDigests {
         }
     }
 
-    /** In the order of the buckets that this member is the primary of; empty where none are due. */
+    /** Returns the digests of the primary buckets in order, or an empty array if none are due. */
     Digest128[] own() {
         return own;
     }
 
-    /** The first bucket of which this member has other weights than its primary, or -1. */
+    /** Returns the first bucket whose replica differs from the primary's digest in {@code share}, or -1. */
     int differing(Prepared share) {
         for (int i = 0; i < share.weightsDigests().length; i++) {
             Digest128 copy = copies.get(share.buckets()[i]);

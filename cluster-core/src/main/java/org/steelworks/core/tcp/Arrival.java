@@ -11,7 +11,7 @@ final class Arrival {
     final FrameKey key;
     final int total;
 
-    /** Bytes of the item in complete records. Connection's thread. */
+    /** The item's bytes received in complete records. Accessed only on the connection's thread. */
     int received;
 
     /** Null if the item is not wanted. */
@@ -26,7 +26,7 @@ final class Arrival {
         memory = destination;
     }
 
-    /** Returns the memory that was granted. */
+    /** Withdraws the granted memory and returns it. */
     synchronized ByteBuffer revoke() {
         ByteBuffer granted = memory;
         memory = null;

@@ -20,7 +20,7 @@ final class Arrivals {
     private final int maxConnections;
     private final AtomicInteger connections = new AtomicInteger();
     private final AtomicLong reads = new AtomicLong();
-    /** By {@link FrameKey#fromAnybody}. Owner's thread. */
+    /** Keyed by {@link FrameKey#fromAnybody}. Accessed only on the owner's thread. */
     private final Map<FrameKey, Arrival> granted = new HashMap<>();
 
     Arrivals(TcpSink sink, Executor owner, int maxConnections) {
@@ -85,7 +85,7 @@ final class Arrivals {
         }
     }
 
-    /** Reads that brought wanted bytes since the last call. */
+    /** Returns and resets the count of socket reads that delivered bytes of a wanted item. */
     long takeReads() {
         return reads.getAndSet(0);
     }

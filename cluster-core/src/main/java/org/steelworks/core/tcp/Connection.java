@@ -20,7 +20,7 @@ abstract class Connection implements IoThread.Handler {
 
     static final int STALL_TICKS = STALL_SECONDS * IoThread.TICKS_PER_SECOND;
 
-    /** Records that one connection moves before the thread serves the next one. */
+    /** The maximum number of records that a connection transfers before the thread serves the next connection. */
     static final int BURST = 4;
 
     private static final Logger LOG = LoggerFactory.getLogger(Connection.class);

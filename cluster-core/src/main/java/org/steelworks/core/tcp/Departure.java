@@ -10,10 +10,10 @@ final class Departure {
     final ByteBuffer bytes;
     final TcpLink.Done done;
 
-    /** Bytes of the item that are in records. Connection's thread. */
+    /** The item's bytes already packed into records. Accessed only on the connection's thread. */
     int sent;
 
-    /** Bytes of the connection up to the end of the item's last record. Connection's thread. */
+    /** The stream offset at which the item's last record ends. Accessed only on the connection's thread. */
     long end;
 
     private volatile boolean cancelled;
@@ -30,7 +30,7 @@ final class Departure {
         VarHandle.fullFence();
     }
 
-    /** If not, everything that the caller has read so far was the item. */
+    /** A false result guarantees that the bytes that the caller has read so far were not overwritten. */
     boolean isCancelled() {
         VarHandle.fullFence();
         return cancelled;

@@ -82,7 +82,9 @@ final class Handshake {
         }
     }
 
-    /** The protection of this connection's records, once the handshake is complete. */
+    /**
+     * Returns the cipher for this connection's records, or null if the cluster has no secret. Call after the handshake.
+     */
     RecordSeal seal() {
         return secrets.get().isEmpty()
                 ? null

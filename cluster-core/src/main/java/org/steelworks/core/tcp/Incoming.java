@@ -7,11 +7,12 @@ import java.nio.channels.SocketChannel;
 import org.steelworks.core.frame.FrameKind;
 
 /**
- * The receiving end of an authenticated connection. At an item's first record it stops reading until the owner's thread has said where
- * the item belongs. It acknowledges the number of bytes that it has read. Anything invalid closes the connection.
+ * The receiving end of an authenticated connection. At an item's first record, reading pauses until the owner's thread
+ * supplies a destination buffer. Acknowledgements carry the total number of bytes read. Any invalid input closes the
+ * connection.
  */
 final class Incoming extends Connection {
-    /** Where unwanted bodies go. */
+    /** A scratch buffer for discarded bodies. */
     private static final ThreadLocal<ByteBuffer> DISCARD =
             ThreadLocal.withInitial(() -> ByteBuffer.allocateDirect(RecordHeader.MAX_BODY));
 
@@ -24,7 +25,7 @@ final class Incoming extends Connection {
 
     private ByteBuffer sealedBody;
     private long records;
-    /** Of the record whose body is being read; otherwise null. */
+    /** The header of the record whose body is being read, or null. */
     private RecordHeader header;
 
     private int bodyBytes;

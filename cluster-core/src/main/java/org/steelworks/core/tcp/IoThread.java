@@ -12,8 +12,9 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.Consumer;
 
 /**
- * A thread that serves non-blocking sockets. Its handlers measure time in ticks, so a pause of this process counts against no peer.
- * {@link #execute} and {@link #close} are for any thread, and the rest is for this one.
+ * An event loop for non-blocking sockets. Handlers measure timeouts in ticks, so a pause of this process does not time
+ * out a peer. Any thread may call {@link #execute} and {@link #close}. Other methods must be called on the loop's
+ * thread.
  */
 final class IoThread implements AutoCloseable {
     static final int TICKS_PER_SECOND = 10;
@@ -44,7 +45,7 @@ final class IoThread implements AutoCloseable {
     private final Set<Handler> handlers = new LinkedHashSet<>();
     private volatile boolean running = true;
 
-    /** @param fatal told of an error that ended the thread */
+    /** @param fatal receives an error that terminates the thread */
     IoThread(String name, Consumer<Throwable> fatal) {
         try {
             this.selector = Selector.open();

@@ -60,7 +60,7 @@ final class Outgoing extends Connection {
         this.observer = observer;
     }
 
-    /** Any thread. */
+    /** Starts connecting. Thread-safe. */
     void connect(InetSocketAddress address) {
         thread.execute(this, () -> {
             if (isClosed()) {
@@ -75,12 +75,12 @@ final class Outgoing extends Connection {
         });
     }
 
-    /** Any thread. */
+    /** Closes the connection asynchronously. Thread-safe. */
     void disconnect() {
         thread.execute(this, () -> close("the link is not needed any more"));
     }
 
-    /** Any thread, once the connection is open. */
+    /** Queues an item. The connection must be open. Thread-safe. */
     void send(Departure item) {
         (item.key.kind() == FrameKind.STATE ? stateItems : stepItems).add(item);
         if (signalled.compareAndSet(false, true)) {
@@ -183,7 +183,8 @@ final class Outgoing extends Connection {
             body = encrypted(body);
         }
         if (item.isCancelled()) {
-            // The owner may have overwritten what was read. The record leaves empty, because its nonces are used up.
+            // The owner may have overwritten the bytes just read. Send an empty record, because its nonces are already
+            // consumed.
             body.limit(0);
             length = 0;
             checksum = 0;

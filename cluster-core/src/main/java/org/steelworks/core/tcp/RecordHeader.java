@@ -29,7 +29,7 @@ record RecordHeader(FrameKey key, int total, int offset, int length, int checksu
 
     static final int LENGTH = FIELDS + RecordSeal.TAG;
 
-    /** The longest body. It stays in the CPU's second-level cache between the socket and the checksum or the cipher. */
+    /** The maximum body size. A body stays in the L2 cache between the socket call and the checksum or cipher. */
     static final int MAX_BODY = 256 << 10;
 
     boolean isLast() {
@@ -37,8 +37,8 @@ record RecordHeader(FrameKey key, int total, int offset, int length, int checksu
     }
 
     /**
-     * @param number counts the records of a connection
-     * @param seal that has encrypted the record's body, or null
+     * @param number the record's sequence number on its connection
+     * @param seal the cipher that encrypted the body, or null
      */
     byte[] encode(long number, RecordSeal seal) {
         ByteBuffer bytes = ByteBuffer.allocate(LENGTH).order(ByteOrder.LITTLE_ENDIAN);

@@ -14,11 +14,12 @@ import org.conscrypt.Conscrypt;
 import org.slf4j.LoggerFactory;
 
 /**
- * Encrypts or decrypts the records of one connection with AES-256-GCM. The header and the body each have a tag. The nonce is the
- * record's number and the part. Neither is sent, so a repeated, dropped or moved record fails its tag.
+ * Encrypts or decrypts the records of one connection with AES-256-GCM. The header and the body each have a tag. The
+ * nonce consists of the record number and a header-or-body flag. It is not sent, so a replayed, dropped or reordered
+ * record fails authentication.
  *
- * <p>The key changes every {@link #RECORDS_PER_KEY} records, and when the cluster's secrets change. The record numbers continue
- * across keys. One thread.
+ * <p>The key changes every {@link #RECORDS_PER_KEY} records, and when the cluster's secrets change. Record numbers
+ * continue across keys. Not thread-safe.
  */
 final class RecordSeal {
     static final int TAG = 16;

@@ -24,7 +24,7 @@ public final class TcpLink implements AutoCloseable {
     /** A shorter outage is usually a peer that was killed, and the next generation does not include it. */
     private static final long OUTAGE_NS = TimeUnit.SECONDS.toNanos(3);
 
-    /** Learns that an item's memory may be reused. */
+    /** Called when an item's memory may be reused. */
     @FunctionalInterface
     public interface Done {
         /** @param delivered whether the peer has read the item; it may still have refused it */
@@ -38,7 +38,7 @@ public final class TcpLink implements AutoCloseable {
     private final List<Lane> lanes = new ArrayList<>();
     private final Map<FrameKey, Queued> queued = new HashMap<>();
     private int openLanes;
-    /** When the link was made, opened or lost. */
+    /** The time at which the link was last created, opened or lost. */
     private long changedNs;
 
     private long retryAtNs;
@@ -61,7 +61,7 @@ public final class TcpLink implements AutoCloseable {
         return openLanes == width;
     }
 
-    /** Why the link has been unusable for several seconds; otherwise empty. */
+    /** Returns the cause if the link has been down for several seconds, or else an empty string. */
     public String outage() {
         return isOpen() || transport.nowNs() - changedNs < OUTAGE_NS ? "" : failure;
     }

@@ -3,7 +3,10 @@ package org.steelworks.core.tcp;
 import java.nio.ByteBuffer;
 import org.steelworks.core.frame.FrameKey;
 
-/** Gives received items their memory. All calls come from {@link TcpTransport#doWork} or {@link TcpTransport#abandon}. */
+/**
+ * Supplies the destination buffers for received items. All calls come from {@link TcpTransport#doWork} or
+ * {@link TcpTransport#abandon}.
+ */
 public interface TcpSink {
     /**
      * Returns the memory of an item, from the buffer's position on, or null if the item is not wanted. Another thread writes there

@@ -32,11 +32,12 @@ public final class TcpTransport implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(TcpTransport.class);
 
     /**
-     * @param address {@code host:port} to listen on
+     * @param address the {@code host:port} to listen on
      * @param stream identifies this process among those that have used the port
-     * @param threads that move bytes
-     * @param maxConnections authenticated connections that are accepted at once
-     * @param secrets the cluster's secrets, of which the first encrypts, or an empty list; the same list until they change
+     * @param threads the number of I/O threads
+     * @param maxConnections the maximum number of authenticated incoming connections
+     * @param secrets supplies the cluster's secrets, or an empty list. The first one encrypts. It must return the same
+     *     list instance until they change
      */
     public record Settings(
             String address,
@@ -54,7 +55,7 @@ public final class TcpTransport implements AutoCloseable {
     private final IoThread listening;
     private final Arrivals arrivals;
     private final AtomicLong refused = new AtomicLong();
-    /** A name server may take seconds to answer. */
+    /** Resolves names on a separate thread, because DNS can take seconds. */
     private final ExecutorService resolver = Executors.newSingleThreadExecutor(task -> {
         Thread thread = new Thread(task, "steel-tcp-resolver");
         thread.setDaemon(true);
@@ -63,7 +64,7 @@ public final class TcpTransport implements AutoCloseable {
 
     private volatile Thread owner = Thread.currentThread();
     private int senderTurn;
-    /** Listening thread. */
+    /** The round-robin index for incoming connections. Accessed only on the listening thread. */
     private int receiverTurn;
 
     /** Starts the threads. If the port is in use, it is opened as soon as it is free. */
@@ -113,10 +114,10 @@ public final class TcpTransport implements AutoCloseable {
     }
 
     /**
-     * Starts to connect to a peer.
+     * Starts connecting to a peer.
      *
-     * @param stream of the peer's process
-     * @param peers among which the threads are divided
+     * @param stream the stream id of the peer's process
+     * @param peers the number of peers that share the I/O threads
      */
     public TcpLink link(String address, int stream, int peers) {
         return new TcpLink(this, address, stream, (threads.size() - 1) / peers + 1);
@@ -142,7 +143,7 @@ public final class TcpTransport implements AutoCloseable {
         arrivals.abandon(which);
     }
 
-    /** Socket reads that brought wanted bytes since the last call. */
+    /** Returns and resets the count of socket reads that delivered bytes of a wanted item. */
     public long takeReads() {
         return arrivals.takeReads();
     }
@@ -152,7 +153,7 @@ public final class TcpTransport implements AutoCloseable {
         return refused.getAndSet(0);
     }
 
-    /** Any thread. */
+    /** Queues an event for the owner's thread. Thread-safe. */
     void post(Runnable event) {
         events.add(event);
         LockSupport.unpark(owner);
@@ -162,7 +163,7 @@ public final class TcpTransport implements AutoCloseable {
         return settings.nanoClock.getAsLong();
     }
 
-    /** Any thread. */
+    /** Thread-safe. */
     Handshake handshake(int stream) {
         return new Handshake(settings.secrets, stream);
     }

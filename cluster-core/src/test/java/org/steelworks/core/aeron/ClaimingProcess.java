@@ -10,8 +10,8 @@ import org.steelworks.core.frame.FrameEncoder;
 import org.steelworks.core.frame.FrameKey;
 
 /**
- * A sender to be killed in the middle of a frame: writes to a stream as {@link ChunkWriter} does, one frame whole, and of the next
- * one every byte without the commit.
+ * A sender that the test kills mid-frame. Like {@link ChunkWriter}, it claims and writes frames. It commits the first
+ * and leaves the second uncommitted.
  */
 final class ClaimingProcess {
     static final int BYTES = 1000;

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.core.tensor.CommonBuffer;
 import org.steelworks.core.testkit.InterruptAfter;
 
-/** Memory that processes have in common, some of which are killed. */
+/** Tests read-only memory shared between processes, some of which are killed. */
 @InterruptAfter(90)
 class CommonFilesSystemTest {
     @TempDir
@@ -30,7 +30,7 @@ class CommonFilesSystemTest {
         }
     }
 
-    /** Starts one, which says that line first. */
+    /** Starts a {@link CommonProcess} and checks its first line of output. */
     private Process start(String how, String line) throws Exception {
         Process process = new ProcessBuilder(
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),

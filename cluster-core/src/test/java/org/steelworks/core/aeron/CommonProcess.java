@@ -6,7 +6,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import org.steelworks.core.tensor.CommonBuffer;
 
-/** A process that fills common memory, to be killed: while it fills, or while it uses it. */
+/** A process that the test kills while it fills or uses a shared buffer. */
 final class CommonProcess {
     static final String NAME = "a-b";
     static final int BYTES = 1 << 20;
@@ -34,7 +34,7 @@ final class CommonProcess {
         }
     }
 
-    /** Maps the buffer at one byte of input, and releases it at the next. */
+    /** Alternately maps and releases the buffer, once for each byte on stdin. */
     private static void rounds(CommonFiles files) throws IOException {
         say("ready");
         while (System.in.read() >= 0) {

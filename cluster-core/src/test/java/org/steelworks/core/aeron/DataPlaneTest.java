@@ -471,7 +471,7 @@ class DataPlaneTest {
         return FrameKey.reduced(RUN, GENERATION, 9, 0, bucket);
     }
 
-    /** Random bytes over a sound Aeron stream. */
+    /** Sends random bytes over a valid Aeron stream. */
     private void forge(Station receiver, Random random, int frames) {
         Endpoint at = receiver.plane().endpoint();
         try (Aeron client = Aeron.connect(new Aeron.Context()

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.core.testkit.Faults;
 import org.steelworks.core.testkit.ManualClock;
 
-/** Fault 61 on the data plane: a clock that jumps makes neither driver nor clients take the others for dead. */
+/** A wall-clock jump must not cause liveness timeouts in the driver or its clients (fault 61). */
 @Faults(61)
 class DriverClockTest {
     private static final long HOUR_MS = TimeUnit.HOURS.toMillis(1);

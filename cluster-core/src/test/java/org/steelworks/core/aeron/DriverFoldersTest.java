@@ -22,7 +22,7 @@ class DriverFoldersTest {
     @TempDir
     Path root;
 
-    /** Nodes that start at the same time all remove what a dead one left. */
+    /** Nodes that start at the same time all try to remove a dead node's folder. */
     @Test
     void shouldRemoveAFolderThatOthersRemoveToo() throws Exception {
         ExecutorService threads = Executors.newFixedThreadPool(SWEEPERS);

@@ -3,7 +3,7 @@ package org.steelworks.core.aeron;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 
-/** A process with a media driver, to be killed: prints the driver's folder and lives until its stdin ends. */
+/** A media driver process for tests to kill. It prints the driver's folder and runs until stdin closes. */
 final class DriverProcess {
     private DriverProcess() {}
 

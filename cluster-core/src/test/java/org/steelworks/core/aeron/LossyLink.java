@@ -5,7 +5,7 @@ import java.util.Map;
 import java.util.Random;
 import org.steelworks.core.frame.FrameKey;
 
-/** A link that does to each chunk what a seeded draw says. One thread, the data plane's. */
+/** Injects seeded random faults into a link's chunks. Used only on the data-plane thread. */
 public final class LossyLink implements LinkFaults {
     private final Random random;
     private final Map<Fate, Double> shares;
@@ -13,7 +13,7 @@ public final class LossyLink implements LinkFaults {
     private final Map<Fate, Integer> drawn = new EnumMap<>(Fate.class);
 
     /**
-     * @param shares part of the chunks per fate, 0..1, together at most 1; the rest pass
+     * @param shares the probability of each fate, summing to at most 1; other chunks pass unchanged
      * @param delayNs how long delayed chunks are held
      */
     public LossyLink(Random random, Map<Fate, Double> shares, long delayNs) {

@@ -24,7 +24,7 @@ class PeerLinkTest {
     private static final int ITEMS = 20;
     private static final int ITEM_BYTES = 100_000;
 
-    /** A stream ends after 2^31 terms; each of these begins in its last one. */
+    /** A stream ends after 2^31 terms. These channel parameters start it in its last term. */
     private static final String LAST_TERM = "|init-term-id=0|term-id=" + Integer.MAX_VALUE + "|term-offset=0";
 
     @TempDir
@@ -83,7 +83,7 @@ class PeerLinkTest {
             receiver.expect(key(1), ITEM_BYTES);
             await("the stream", link::connected, link, receiver);
 
-            // no chunk leaves yet
+            // A burst of 0 keeps the item queued.
             assertThat(link.send(item(1, outcomes), 0, System.nanoTime())).isEqualTo(SendResult.SENT);
             assertThat(link.send(item(1, outcomes), 0, System.nanoTime())).isEqualTo(SendResult.SENT);
             assertThat(link.queued()).isOne();

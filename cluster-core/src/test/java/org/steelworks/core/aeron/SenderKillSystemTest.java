@@ -15,8 +15,8 @@ import org.steelworks.core.testkit.Faults;
 import org.steelworks.core.testkit.InterruptAfter;
 
 /**
- * A sender is killed between claim and commit of a frame. Nobody reads that frame, what was whole before it is read, and
- * other senders are not held up, neither while the claim is open nor once the driver has closed it.
+ * Kills a sender between the claim and the commit of a frame. That frame is never read, but earlier frames are. Other
+ * senders are not blocked, before or after the driver times the sender out.
  */
 @InterruptAfter(120)
 @Faults(46)
@@ -38,7 +38,7 @@ class SenderKillSystemTest {
             }
             Process sender = sender(driver.driverFolder(), settings.ipcTermBytes());
             try {
-                // the streams are read meanwhile, or their driver would give the readers up, too
+                // Keep polling, or the driver would time out the readers too.
                 InputStream output = sender.getInputStream();
                 Station.await("its claim", () -> available(output) >= "claimed".length(), reader, other);
             } finally {

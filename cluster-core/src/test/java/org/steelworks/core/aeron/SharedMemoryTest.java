@@ -107,7 +107,7 @@ class SharedMemoryTest {
         assertThat(read).isEqualTo(buffer);
     }
 
-    /** The writer goes on without waiting for anybody; whatever the reader accepts was written in one go. */
+    /** The writer never waits. Every copy that the reader accepts must come from a single version. */
     @Test
     void shouldNeverAcceptAMixtureOfTwoEditions() throws InterruptedException {
         ByteBuffer buffer = memory.allocate(BYTES);
@@ -157,7 +157,7 @@ class SharedMemoryTest {
         assertThat(memoryFiles()).isEmpty();
     }
 
-    /** What a dead peer had completed is still good, and its memory is given back when the reader forgets it. */
+    /** A dead peer's completed items stay valid. Their memory is freed when the reader unmaps it. */
     @Test
     void shouldKeepAFileMappedUntilItIsForgottenAndNobodyReadsIt() throws IOException {
         ByteBuffer buffer = memory.allocate(BYTES);
@@ -226,7 +226,7 @@ class SharedMemoryTest {
     void shouldRemoveWhatKilledProcessesLeft() throws IOException {
         memory.allocate(BYTES);
         long pid = ProcessHandle.current().pid();
-        // no pid is so large, and this process started at another time
+        // The first pid cannot exist. The second is ours, but with a different start time.
         Path gone = Files.createFile(folder.resolve("memory-4194999-77-1"));
         Path sameNumber = Files.createFile(folder.resolve("memory-" + pid + "-1-1"));
         Path foreign = Files.createFile(folder.resolve("memory-of-something"));

@@ -6,8 +6,8 @@ import java.nio.file.Path;
 import java.util.HexFormat;
 
 /**
- * A process that shares memory, to be killed. It prints the place of one item it leaves alone, then that of one it is just about
- * to write over, and lives until its stdin ends.
+ * A process for tests to kill. It prints the shared-memory locations of two items, partly overwrites the second, and
+ * runs until stdin closes.
  */
 final class SharingProcess {
     static final int BYTES = 3 << 20;

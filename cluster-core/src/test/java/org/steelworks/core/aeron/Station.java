@@ -19,7 +19,9 @@ import org.steelworks.core.frame.FrameKey;
 import org.steelworks.core.frame.FrameKind;
 import org.steelworks.core.frame.MissingFrame;
 
-/** A data plane with an owner that expects items, remembers what it sent, and sends again what a peer misses. */
+/**
+ * A test peer with a real data plane. It receives expected items, keeps the items it sent, and resends them on request.
+ */
 final class Station implements ChunkSink, AutoCloseable {
     static final long RUN = 77;
     static final long GENERATION = 5;
@@ -63,7 +65,7 @@ final class Station implements ChunkSink, AutoCloseable {
                 new PeerId(name), settings, driver, new Endpoint(name, stream, "127.0.0.1:" + port), faults, true);
     }
 
-    /** Both open their streams and wait until they are read. */
+    /** Connects two peers in both directions, and waits until both streams are open. */
     static void connect(Station one, Station other) {
         one.plane.connect(other.name, other.plane.endpoint());
         other.plane.connect(one.name, one.plane.endpoint());
@@ -139,7 +141,7 @@ final class Station implements ChunkSink, AutoCloseable {
         return received.get(key);
     }
 
-    /** Asks for every expected item. */
+    /** Requests a resend of every item that is still expected. */
     void askAgain(Station from) {
         if (expected.isEmpty()) {
             return;
@@ -149,7 +151,7 @@ final class Station implements ChunkSink, AutoCloseable {
         plane.send(from.name, key, request, 0, request.capacity(), SendListener.NONE);
     }
 
-    /** Answers the requests that arrived. */
+    /** Resends the requested items. */
     void repair(Station asker) {
         for (FrameKey request : List.copyOf(requests)) {
             requests.remove(request);

@@ -29,26 +29,26 @@ import org.steelworks.core.testkit.SeedExtension;
 import org.steelworks.core.testkit.WrongInputs;
 
 /**
- * Frames with damage whose checksum is right all the same, as a faulty sender makes them, are dropped or taken for
- * what they say; the receiver goes on.
+ * Fuzzes the receiver with corrupt frames that have a valid checksum, as a faulty sender would produce. It must accept
+ * or drop each one without failing.
  */
 @ExtendWith(SeedExtension.class)
 @Faults(47)
 class WrongFrameTest implements Fuzzed {
     private static final long RUN = 3;
     private static final int BUCKET = 40;
-    /** The longest report has 5 MB. */
+    /** The largest {@code Prepared} message is 5 MB. */
     private static final long MOST_MEMORY = 16L << 20;
 
     private final Sink sink = new Sink();
     private final DataPlaneCounters counters = new DataPlaneCounters();
-    /** Kept, for its file goes with it. */
+    /** Keeps the buffer reachable, so that its file is not deleted. */
     private ByteBuffer shared;
 
     @TempDir
     Path dir;
 
-    /** Takes reports and requests of any length, as a worker does, and a bucket of its own length. */
+    /** Like a worker, accepts control messages of any length, and buckets only of the expected length. */
     private static final class Sink implements ChunkSink {
         private int complete;
 
@@ -131,7 +131,7 @@ class WrongFrameTest implements Fuzzed {
         return frame.byteArray();
     }
 
-    /** With lengths and checksum as they should be, so that most get beyond these: bytes 56 and 8. */
+    /** Corrects the chunk length (offset 56) and checksum (offset 8), so that most inputs get past those checks. */
     private static byte[] sealed(byte[] input) {
         if (input.length < FrameEncoder.HEADER_LENGTH) {
             return input;

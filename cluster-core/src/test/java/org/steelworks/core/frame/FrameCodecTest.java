@@ -103,7 +103,7 @@ class FrameCodecTest {
         assertThat(lengths(TOTAL, 987, 13)).isEqualTo(FrameRefusal.NONE);
     }
 
-    /** Whoever receives a report or a request takes memory for the whole of it at its first chunk. */
+    /** A receiver allocates a control message's full length at its first chunk, so that length must be bounded. */
     @Test
     void shouldRefuseAReportLongerThanAnyCanBe() {
         FrameKey report = FrameKey.prepared(1, 2, 3, 0);
@@ -185,7 +185,10 @@ class FrameCodecTest {
         return golden;
     }
 
-    /** A forger can compute checksums: what the fields say must be checked as well. */
+    /**
+     * Changes a byte and corrects the checksum, as an attacker could, so that only field validation can reject the
+     * frame.
+     */
     private FrameRefusal sealed(int at, byte value) {
         byte[] frame = changed(at, value);
         return decode(seal(frame));

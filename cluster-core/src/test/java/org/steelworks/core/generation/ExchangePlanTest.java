@@ -24,7 +24,7 @@ class ExchangePlanTest {
         return new Generation(1, members, ranges, holders);
     }
 
-    /** Members 0 and 1 on one machine, 2 and 3 on another, two of eight leaves each; drawn by hand. */
+    /** Members 0 and 1 are on one machine, and 2 and 3 on another. Each computes two of the eight leaves. */
     private final ExchangePlan plan = new ExchangePlan(
             generation(
                     List.of("a", "a", "b", "b"),
@@ -62,7 +62,7 @@ class ExchangePlanTest {
         assertThat(plan.comesFrom(3, 0)).isEqualTo(2);
     }
 
-    /** All four hold it: one copy crosses. */
+    /** All four members hold the bucket, but only one copy crosses between the machines. */
     @Test
     void aReducedBucketComesToAMachineOnce() {
         ExchangePlan all = new ExchangePlan(
@@ -79,7 +79,7 @@ class ExchangePlanTest {
         assertThat(all.weightsTo(1, 0)).isEmpty();
     }
 
-    /** Any cuts, any holders, also when members of a machine do not lie side by side. */
+    /** Uses random leaf ranges and holders, including machines whose members are not adjacent. */
     @Test
     void everyLeafIsGatheredOnceAndEveryMemberHearsOnce() {
         SplittableRandom random = new SplittableRandom(20);

@@ -43,7 +43,7 @@ class GrowingPlanTest {
         }
     }
 
-    /** As after faults and a restart of the coordinator: any copies anywhere, on machines of any size. */
+    /** Starts from random replicas on machines of random size, as after faults and a coordinator restart. */
     @Test
     void shouldSettleInOneRoundFromAnyCopies() {
         for (int seed = 0; seed < 500; seed++) {

@@ -17,25 +17,27 @@ class HolderPlanTest {
                 : Arrays.stream(text.split(" ")).mapToInt(Integer::parseInt).toArray();
     }
 
-    /** Buckets that each member has, members apart by a bar; holders of each bucket, primary first. */
+    /**
+     * {@code has} lists each member's buckets, with members separated by a bar. {@code holders} lists each bucket's
+     * expected holders, primary first.
+     */
     @ParameterizedTest
     @CsvSource({
-        // nobody has anything: even shares
+        // no member has state: even shares
         "10 10, 1, '|', 0 1",
         // by size: one large bucket weighs as much as three small ones
         "30 10 10 10, 1, '|', 0 1 1 1",
-        // who has a bucket keeps it, and the other takes what nobody has
+        // a holder keeps its bucket, and the other member takes the unheld one
         "10 10, 1, '|0', 1 0",
         // a bucket moves to the member without any, and its holder keeps it meanwhile
         "10 10 10, 1, '0 1 2|', 0+1 0 0",
         // nothing moves for a small gain
         "100 1 95, 1, '0 1|2', 0 0 1",
-        // every bucket at both, and each is primary of every other one
+        // both members hold every bucket and alternate as primary
         "10 10 10 10, 2, '|', 0+1 1+0 0+1 1+0",
         // more replicas than members
         "10 10, 5, '|', 0+1 1+0",
-        // the second copy goes to the member that keeps least: 1 has 20 already, 2 has none and is no primary before it
-        // has it
+        // the second copy goes to the least loaded member, 2, which cannot be primary until it has received the bucket
         "20 10, 2, '0 1|0|', 1+0 0+2"
     })
     void shouldKeepWhatIsThereAndShareTheRest(String elements, int replicas, String has, String holders) {
@@ -49,11 +51,10 @@ class HolderPlanTest {
     @CsvSource({
         // one holder on each machine
         "10 10, 2, '|||', 0+2 1+3",
-        // the second copy moves, though both are there: the loss of their machine would take both; 1 keeps it until 2
-        // has it
+        // both copies are on one machine, so one moves; member 1 keeps its copy until member 2 has received it
         "10, 2, '0|0||', 0+1+2",
         "10, 2, '0|0|0|', 0+2",
-        // those on different machines stay where they are
+        // copies on different machines do not move
         "10, 2, '|0||0', 1+3",
         // no third machine
         "10, 3, '|0||0', 1+3+0"

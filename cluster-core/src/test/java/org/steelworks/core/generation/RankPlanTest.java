@@ -16,7 +16,7 @@ class RankPlanTest {
         return plan.ranges().stream().map(range -> "" + range.size()).collect(Collectors.joining(" "));
     }
 
-    /** Cost by hand: the largest range and half a leaf for each subtree root. */
+    /** The cost of a plan is its largest range plus half a leaf for each subtree root. */
     @ParameterizedTest
     @CsvSource({
         "8, 1, 8, 1",
@@ -41,7 +41,10 @@ class RankPlanTest {
         assertThat(next).isEqualTo(leaves);
     }
 
-    /** 16, 24 and 24 leaves have 1, 2 and 2 roots: 24 + 5/2. Of 21, 21 and 22 with eleven it would be 27.5. */
+    /**
+     * Ranges of 16, 24 and 24 leaves have 1, 2 and 2 roots and cost 24 + 5/2. Ranges of 21, 21 and 22 have eleven roots
+     * and would cost 27.5.
+     */
     @Test
     void shouldNotCutMoreEvenlyThanIsWorthwhile() {
         RankPlan plan = RankPlan.of(64, 3);
@@ -56,8 +59,9 @@ class RankPlanTest {
     }
 
     /**
-     * By hand: 64 leaves for three machines of two. Where nobody has more than 11 they are cut at 20 and 42 or at 22 and 44, with nine roots
-     * between machines: 15.5. Cut at 16 and 40 they have 1, 2 and 2, and nobody has more than 12: 14.5.
+     * Splits 64 leaves over three machines with two members each. A maximum of 11 leaves per member needs machine
+     * boundaries at 20 and 42 or at 22 and 44, with nine roots between machines, and costs 15.5. Boundaries at 16 and
+     * 40 give five roots and at most 12 leaves per member, and cost 14.5.
      */
     @Test
     void shouldCutForMachinesFirst() {
@@ -103,7 +107,7 @@ class RankPlanTest {
         assertThatThrownBy(() -> RankPlan.of(4, 0)).hasMessageContaining("not 0");
     }
 
-    /** A generation waits for its plan. */
+    /** Planning must be fast, because the generation waits for it. */
     @Test
     @Timeout(5)
     void shouldCutManyLeavesAtOnce() {

@@ -15,7 +15,7 @@ class ChangeRuleTest {
     private static final String ID = "pretrain-0001";
     private static final JobId JOB = new JobId(ID);
 
-    /** A job in a state. */
+    /** Returns a table with one job in the given state. */
     private static JobTable in(JobState state) {
         JobTable table = new JobTable();
         table.apply(new JobEvent.Submitted(1, 5, ID, null, "d", "x", "pretrain", "", "/d", 0, 100, 1, 4, null, null));

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The journal in an H2 file whose disk is full for a while. */
+/** Tests an H2 journal whose disk is temporarily full. */
 class FullDiskActorTest {
     @TempDir
     Path folder;

@@ -26,7 +26,7 @@ import org.steelworks.core.recipe.RecipeReader;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.testkit.TestModels;
 
-/** Jobs that a scheduler finds in the journal after the previous one ended during their start. */
+/** Tests recovery of jobs whose start was interrupted by the end of the previous scheduler. */
 class JobStartsActorTest {
     private static final Duration DEADLINE = Duration.ofSeconds(40);
     private static final ModelSpec MODEL = TestModels.small().build();
@@ -109,13 +109,13 @@ class JobStartsActorTest {
         }
     }
 
-    /** Waits until the scheduler has received such a message and has written what follows from it. */
+    /** Waits until the scheduler has received a message of this type and journalled its effects. */
     private void awaitRecorded(Class<?> message) {
         Object next;
         do {
             next = received.receiveMessage(DEADLINE);
         } while (!message.isInstance(next));
-        // a requested change is written after everything else that is due
+        // Acts as a barrier: a requested change is journalled after all pending events.
         ask(replyTo -> new JobScheduler.SetPriority(job, 1, replyTo));
     }
 

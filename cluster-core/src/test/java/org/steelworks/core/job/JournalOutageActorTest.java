@@ -40,7 +40,7 @@ import org.steelworks.core.reason.Reason;
 import org.steelworks.core.recipe.RecipeReader;
 import org.steelworks.core.testkit.Faults;
 
-/** A journal that fails on command, under a scheduler with a run. */
+/** Injects journal failures into a scheduler that has an active run. */
 @Faults(55)
 class JournalOutageActorTest {
     private static final Duration DEADLINE = Duration.ofSeconds(20);
@@ -48,7 +48,7 @@ class JournalOutageActorTest {
     private static final JobId FIRST = new JobId("prepare-0001");
     private static final String RECIPE = "kind: prepare\nprepare:\n  in: [raw]\n";
 
-    /** What the database does with the next operations. */
+    /** How the database handles the next operations: it works, fails, or stores one write and then fails. */
     private enum Database {
         SERVES,
         IS_AWAY,

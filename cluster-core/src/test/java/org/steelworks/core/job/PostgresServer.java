@@ -18,8 +18,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /**
- * A PostgreSQL server of a test's own on loopback, in a folder of its own, that can be stopped and started. Needs the server's
- * programs; run by root, it serves as the user {@code postgres}, since it refuses to be root's.
+ * A temporary PostgreSQL server that a test can stop and restart. It listens on loopback by default and requires the
+ * server binaries. Under root it runs as the user {@code postgres}, because PostgreSQL refuses to run as root.
  */
 public final class PostgresServer implements AutoCloseable {
     private static final long PATIENCE_S = 60;
@@ -44,10 +44,10 @@ public final class PostgresServer implements AutoCloseable {
     }
 
     /**
-     * One in a network of a test's own, where everybody may use it.
+     * Starts a server in a test's private network, trusting all clients there.
      *
-     * @param address in that network
-     * @param around what comes before a command that is to run there
+     * @param address the server's address in that network
+     * @param around the command prefix that runs a program in that network
      */
     public static PostgresServer start(String address, List<String> around) throws IOException, InterruptedException {
         Path programs = programs();
@@ -73,7 +73,7 @@ public final class PostgresServer implements AutoCloseable {
         return server;
     }
 
-    /** What a node is to be told to have its jobs there. */
+    /** Returns the node settings for a job journal at this URL. */
     public static Map<String, Object> settings(String url) {
         return Map.of(
                 "steel.jobs.database.kind", "postgresql",
@@ -108,7 +108,7 @@ public final class PostgresServer implements AutoCloseable {
                 + " (initdb, pg_ctl) in /usr/lib/postgresql/*/bin or on the PATH: install postgresql"));
     }
 
-    /** Starts it again, and waits until it answers. */
+    /** Starts the server and waits until it accepts connections. */
     public void serve() throws IOException, InterruptedException {
         run("pg_ctl", "--wait", "--log=" + folder.resolve("server.log"), "--options=" + options(), "start");
     }
@@ -117,7 +117,7 @@ public final class PostgresServer implements AutoCloseable {
         return "-p " + port + " -c listen_addresses=" + address + " -c unix_socket_directories=" + folder;
     }
 
-    /** Ends it at once, with all connections, as a crash would. */
+    /** Stops the server immediately and drops all connections, as a crash would. */
     public void stop() throws IOException, InterruptedException {
         run("pg_ctl", "--wait", "--mode=immediate", "stop");
     }

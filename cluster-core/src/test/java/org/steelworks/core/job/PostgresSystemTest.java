@@ -22,7 +22,7 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.core.testkit.Faults;
 
-/** The journal in a real PostgreSQL server, which is stopped and started. */
+/** Tests the journal against a real PostgreSQL server, including outages. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class PostgresSystemTest {
     @TempDir
@@ -150,7 +150,7 @@ class PostgresSystemTest {
             try (TrialScheduler second = new TrialScheduler(config, folder, "second")) {
                 second.awaitNotice(SchedulerNotice::accepting);
 
-                // nobody changes a job: it is told by the database
+                // No job is changed here, so the first scheduler must detect the takeover from the database.
                 SchedulerNotice ceded =
                         first.awaitNotice(notice -> notice.reason().english().contains("second"));
 

@@ -8,9 +8,9 @@ import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.recipe.RecipeReader;
 import org.steelworks.core.testkit.TestModels;
 
-/** Recipes of tests; their model is the same whatever its file says. */
+/** Test recipes. They use a fixed small model regardless of the config file's content. */
 final class Recipes {
-    /** A training of 20 steps by 2 to 4 workers. */
+    /** A 20-step training run on 2 to 4 workers. */
     static final String TRAINING =
             """
             kind: pretrain
@@ -25,7 +25,7 @@ final class Recipes {
 
     private Recipes() {}
 
-    /** Reads a recipe as if it lay in a folder. */
+    /** Reads a recipe with {@code folder} as the base for relative paths. */
     static Recipe read(String text, Path folder) throws IOException {
         Files.writeString(folder.resolve("tiny.json"), "{}");
         return READER.read(text, "r.yaml", folder, Overrides.none());

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.core.id.JobId;
 
-/** A journal of the released build, which holds every event that it knew, opens whole. */
+/** Checks that a journal from the released build, which contains every event type of that build, is fully restored. */
 class ReleasedJournalActorTest {
     @TempDir
     Path folder;

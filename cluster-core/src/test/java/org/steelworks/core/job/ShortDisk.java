@@ -9,12 +9,12 @@ import org.h2.store.fs.FileBaseDefault;
 import org.h2.store.fs.FilePath;
 import org.h2.store.fs.FilePathWrapper;
 
-/** H2's files under {@code short:} lie on a disk that is full on command. */
+/** An H2 file system, with the scheme {@code short:}, that simulates a full disk on demand. */
 public final class ShortDisk extends FilePathWrapper {
     static final String SCHEME = "short";
     static final AtomicBoolean FULL = new AtomicBoolean();
 
-    /** Makes the scheme known to H2. */
+    /** Registers the scheme with H2. */
     static void mount() {
         FULL.set(false);
         FilePath.register(new ShortDisk());

@@ -32,7 +32,7 @@ final class TrialScheduler implements AutoCloseable {
         this(root, folder, "jobs");
     }
 
-    /** @param cluster its name, another one for a cluster of its own */
+    /** @param cluster the actor system's name. Different names simulate separate clusters */
     TrialScheduler(Config root, Path folder, String cluster) throws IOException {
         this.folder = folder;
         Files.createDirectories(folder.resolve("raw"));

@@ -290,7 +290,7 @@ class KryoSerializerTest {
         }
 
         assertThat(refused).isGreaterThan(rounds / 2);
-        // An exception with its trace takes some KiB; one believed length would take hundreds of MiB.
+        // An exception and its stack trace take a few KiB. Trusting one corrupt length would allocate hundreds of MiB.
         assertThat((allocated() - allocated) / rounds).isLessThan(256L << 10);
     }
 

@@ -35,7 +35,7 @@ import org.steelworks.core.protocol.WorkerProtocol;
 import org.steelworks.core.testkit.InterruptAfter;
 import org.steelworks.core.testkit.SeedExtension;
 
-/** The longest messages of a run with as many buckets as a model may have, between two processes' actor systems. */
+/** Sends the largest messages of a run with the maximum number of buckets between two actor systems. */
 @InterruptAfter(120)
 @ExtendWith(SeedExtension.class)
 class LargeMessageTest {
@@ -58,7 +58,7 @@ class LargeMessageTest {
         receiver.shutdownTestKit();
     }
 
-    /** As a worker process has it. */
+    /** Returns the remoting configuration of a worker process. */
     private static Config remote() {
         return ConfigFactory.parseMap(Map.of(
                         "pekko.actor.provider", "remote",

@@ -12,11 +12,11 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.steelworks.core.leaf.LeafTree.Node;
 
-/** The shapes are drawn by hand: another one gives other bits. */
+/** Pins the tree shapes as literals, because a different shape would change the floating-point results. */
 class LeafTreeTest {
     private static final String SUM = "(%s+%s)";
 
-    /** Writes the sum of what workers with these first leaves send. */
+    /** Returns the summation expression for workers whose ranges start at the given leaves. */
     private static String sum(int leaves, int... firsts) {
         LeafTree tree = new LeafTree(leaves);
         Map<Node, String> sent = new HashMap<>();
@@ -29,7 +29,7 @@ class LeafTreeTest {
         return tree.sum(tree.root(), sent, SUM::formatted);
     }
 
-    /** What a worker adds up by itself. */
+    /** Returns the expression that a worker sums locally for one root. */
     private static String within(LeafTree tree, Node root) {
         Map<Node, String> leaves = new HashMap<>();
         for (int leaf = 0; leaf < tree.leaves(); leaf++) {

@@ -19,7 +19,10 @@ import org.steelworks.core.node.DowningRule.Peer;
 import org.steelworks.core.node.DowningRule.Role;
 import org.steelworks.core.testkit.Faults;
 
-/** Properties of the rule over random clusters, link failures and views. A failure names its seed; {@code -Dsteel.seed=N} starts there. */
+/**
+ * Property tests over random clusters, link failures and views. A failure reports its seed, and {@code -Dsteel.seed=N}
+ * starts from that seed.
+ */
 @Faults({35, 36, 37, 38})
 class DowningRuleTest {
     private static final long STABLE_MS = 7_000;
@@ -51,7 +54,7 @@ class DowningRuleTest {
             return members.stream().filter(DowningRuleTest::isControl).toList();
         }
 
-        /** Links break for a random time between these. */
+        /** Marks the selected links as broken for a random duration in the given range. */
         void breakLinks(BiPredicate<Peer, Peer> which, long leastMs, long mostMs) {
             for (int i = 0; i < members.size(); i++) {
                 for (int j = 0; j < i; j++) {
@@ -62,7 +65,10 @@ class DowningRuleTest {
             }
         }
 
-        /** A node knows its own links. Each of the others has reached it by gossip with this probability. */
+        /**
+         * Applies the rule to one node's view: its own broken links, plus each other one with probability
+         * {@code gossip}.
+         */
         List<Downing> decide(Peer self, double gossip) {
             Map<Link, Long> view = new HashMap<>(broken);
             view.keySet()

@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.core.testkit.Faults;
 
-/** Real members of a cluster in one process, whose links are cut. The short form of {@code MachineBurstsSystemTest}. */
+/** Cuts links between real cluster members in one process. A fast counterpart of {@code MachineBurstsSystemTest}. */
 @Faults({35, 36, 37})
 class DowningTest {
     private static final Duration DEADLINE = Duration.ofSeconds(60);

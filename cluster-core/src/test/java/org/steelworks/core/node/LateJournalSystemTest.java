@@ -25,7 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.core.job.PostgresServer;
 import org.steelworks.core.testkit.Faults;
 
-/** Control nodes that start while the server of their database is stopped. */
+/** Tests control nodes that start while their database server is down. */
 @Faults(55)
 class LateJournalSystemTest {
     private static final Duration PATIENCE = Duration.ofSeconds(30);

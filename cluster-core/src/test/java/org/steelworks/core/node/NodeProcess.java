@@ -10,13 +10,13 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import sun.misc.Signal;
 
 /**
- * A node without work in a process of its own. It leaves the cluster on SIGTERM, as {@code steel node} does, and prints whom it
- * sees: a line {@code sees [a, b]} of members that are up and answer, after each change.
+ * An idle node in its own process. It leaves the cluster on SIGTERM, as {@code steel node} does. After each membership
+ * change it prints the members that are up and reachable, as {@code sees [a, b]}.
  */
 public final class NodeProcess {
     private NodeProcess() {}
 
-    /** The command that runs one; its settings follow. */
+    /** Returns the command that starts the process. Append the settings as arguments. */
     public static List<String> command() {
         return List.of(
                 System.getProperty("java.home") + "/bin/java",
@@ -31,7 +31,7 @@ public final class NodeProcess {
                 NodeProcess.class.getName());
     }
 
-    /** Settings, each as {@code key = value}. */
+    /** Runs the node. Each argument is a {@code key = value} setting. */
     public static void main(String[] arguments) throws InterruptedException {
         CountDownLatch end = new CountDownLatch(1);
         Signal.handle(new Signal("TERM"), signal -> end.countDown());

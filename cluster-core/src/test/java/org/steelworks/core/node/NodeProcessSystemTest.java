@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.core.testkit.Faults;
 
-/** A node that comes and goes as a process, beside two that stay. */
+/** Kills, restarts and stops a node process in a cluster with two stable nodes. */
 @Faults({31, 32})
 class NodeProcessSystemTest {
     private static final Duration DEADLINE = Duration.ofSeconds(90);
@@ -103,7 +103,7 @@ class NodeProcessSystemTest {
         }
     }
 
-    /** More threads that compute than there are processors. */
+    /** Saturates the machine with twice as many spinning threads as CPUs. */
     private static void occupy(AtomicBoolean busy) {
         for (int i = 0; i < 2 * Runtime.getRuntime().availableProcessors(); i++) {
             Thread thread = new Thread(

@@ -143,7 +143,7 @@ class NodeSettingsTest {
                 .hasMessageContaining("needs a fixed port");
     }
 
-    /** Nodes are often started together: one that comes first must not sleep long before it finds the cluster. */
+    /** Nodes often start together, so an early node must not wait long before it retries the cluster. */
     @Test
     void shouldAskSoonerForAClusterItCannotFound() {
         assertThat(askAgain("data")).isLessThan(askAgain("control")).isLessThan(Duration.ofSeconds(3));

@@ -200,7 +200,7 @@ class NodeTest {
         }
 
         try {
-            // in two clusters both would stay
+            // If they formed separate clusters, neither would leave.
             await("their journals differ, so that one of them leaves")
                     .atMost(Duration.ofSeconds(90))
                     .until(() -> starts.stream().anyMatch(NodeTest::refused));
@@ -214,7 +214,7 @@ class NodeTest {
         }
     }
 
-    /** At its start, or later where the machine is slow. */
+    /** Whether the node was refused, either during start-up or, on a slow machine, afterwards. */
     private static boolean refused(CompletableFuture<Node> start) {
         return start.isCompletedExceptionally()
                 || (start.isDone()
@@ -232,7 +232,7 @@ class NodeTest {
     void shouldLeaveAClusterInWhichTooFewControlNodesAreLeft() throws Exception {
         Server database =
                 Server.createTcpServer("-tcpPort", "0", "-ifNotExists").start();
-        // of two that lose one another the cluster's own rule lets the one with the lower address go on
+        // When two nodes lose contact, the cluster's own rule keeps the one with the lower address.
         List<Integer> ports = Stream.of(freePort(), freePort()).sorted().toList();
         try (Node stays = oneOfThree(database, ports, 0)) {
             try (Node lost = oneOfThree(database, ports, 1)) {

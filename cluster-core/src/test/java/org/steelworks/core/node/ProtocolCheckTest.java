@@ -14,7 +14,7 @@ import org.steelworks.core.testkit.Faults;
 class ProtocolCheckTest {
     private static final Config MEMBER = said("check-1", "4.1");
 
-    /** What one end hears of the other. */
+    /** Returns the settings that a node sends to its peer during a join. */
     private static Config said(String node, String protocol) {
         return ConfigFactory.parseMap(Map.of("steel.node.name", node, "steel.protocol", protocol));
     }

@@ -45,9 +45,9 @@ import org.steelworks.core.testkit.SeedExtension;
 import org.steelworks.core.testkit.TestModels;
 
 /**
- * Jobs that are stopped, resumed and deleted while workers die, coordinators crash and the scheduler starts again, in random
- * orders: the last change that was accepted decides how a job ends, and the job beside it ends as if nothing had happened.
- * Scheduler, journal and coordinators are the real ones. {@code -Dsteel.orders=N} plays N orders.
+ * Stops, resumes and deletes a job in random order while workers die, coordinators crash and the scheduler restarts.
+ * The last accepted command must determine how the job ends, and a concurrent job must be unaffected. Uses the real
+ * scheduler, journal and coordinators. {@code -Dsteel.orders=N} runs N random sequences.
  */
 @ExtendWith(SeedExtension.class)
 @Faults(69)
@@ -67,7 +67,7 @@ class JobsInRecoveryActorTest {
             cluster: {workers: {min: 1, max: 2}}
             """;
 
-    /** How a job has to end after the last change that was accepted. */
+    /** The expected outcome of a job after the last accepted command. */
     private enum Due {
         COMPLETE,
         STOPPED,
@@ -77,7 +77,7 @@ class JobsInRecoveryActorTest {
     @TempDir
     Path folder;
 
-    /** What is on disk, by the folder that the scheduler names. */
+    /** The simulated disk of each job folder. */
     private final Map<Path, MemoryPorts.Disk> disks = new ConcurrentHashMap<>();
 
     private final List<ScriptedWorker> workers = new ArrayList<>();
@@ -172,7 +172,7 @@ class JobsInRecoveryActorTest {
                 .id();
     }
 
-    /** State of a job, null where it is gone. */
+    /** Returns a job's state, or null if the job was deleted. */
     private JobState state(JobId job) {
         return ask(replyTo -> new JobScheduler.Get(job, replyTo)) instanceof JobAnswer.Found found
                 ? found.job().state()
@@ -235,7 +235,7 @@ class JobsInRecoveryActorTest {
             }
             step = Math.min(LAST - 10, step + random.nextInt(4));
             advance(step);
-            // the next change falls into another moment of the recovery
+            // Vary the point in the recovery at which the next change arrives.
             Thread.sleep(random.nextInt(60));
         }
         crash(job, false);
@@ -260,7 +260,7 @@ class JobsInRecoveryActorTest {
                     case STOPPED -> JobState.STOPPED;
                     case GONE -> null;
                 };
-        // a job that is to stop gets no further steps: with the last one it would have succeeded, which is legal too
+        // Do not advance a job that should stop. If it reached the last step, it could legitimately succeed instead.
         await(told).atMost(DEADLINE).until(() -> {
             if (due == Due.COMPLETE) {
                 advance(LAST);

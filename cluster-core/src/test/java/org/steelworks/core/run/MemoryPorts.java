@@ -23,9 +23,9 @@ import org.steelworks.core.reward.AnsweredPrompt;
 import org.steelworks.core.run.machine.Doubt;
 import org.steelworks.core.run.machine.RunNotice;
 
-/** A run's files in memory, outliving coordinators: what is handed in is durable, unless it is held back. */
+/** In-memory run storage that outlives coordinators. Writes are durable at once unless the test holds them back. */
 final class MemoryPorts implements RunPorts {
-    /** What several coordinators of one run share: the disk. */
+    /** The simulated disk that successive coordinators of a run share. */
     static final class Disk {
         final TreeMap<Long, Decision> ledger = new TreeMap<>();
         final Set<Long> checkpoints = new HashSet<>();
@@ -43,7 +43,7 @@ final class MemoryPorts implements RunPorts {
         String openFailure;
         String recordFailure;
         Host host;
-        /** Coordinators that have it open now; and the most there ever were. */
+        /** The number of coordinators that currently have the disk open. */
         int writers;
 
         int mostWriters;
@@ -107,7 +107,7 @@ final class MemoryPorts implements RunPorts {
                 last.learningRate(),
                 last.gradNorm(),
                 100,
-                // what members decided before a successor took over may come before their generation
+                // After a coordinator restart, steps may be recorded before their generation is announced.
                 plan == null ? 0 : plan.generation().members().size(),
                 plan == null ? 0 : plan.generation().number());
         synchronized (disk) {
@@ -193,7 +193,7 @@ final class MemoryPorts implements RunPorts {
         }
     }
 
-    /** Steps are in the ledger before a checkpoint of them is one. */
+    /** Publishes a complete checkpoint once its step is in the ledger. */
     private void publish() {
         synchronized (disk) {
             if (complete < 0 || (disk.ledger.isEmpty() ? 0 : disk.ledger.lastKey()) < complete) {

@@ -32,17 +32,17 @@ import org.steelworks.core.protocol.WorkerProtocol;
 import org.steelworks.core.reason.Reason;
 
 /**
- * A slot and its process in one actor, for tests of the coordinator: answers as the protocols say, decides steps when
- * told to, and computes every step to the same made-up numbers as any other worker.
+ * A fake slot and worker process in one actor, for coordinator tests. It follows the protocols, decides steps on
+ * request, and produces the same synthetic results as every other scripted worker.
  */
 final class ScriptedWorker {
-    /** Another run may have the slot when the coordinator of the one it serves has been gone for so long. */
+    /** Another run may claim the slot once the current run's coordinator has been gone this long. */
     private static final long ORPHAN_NS = 1_000_000_000L;
 
-    /** Decide and report the steps up to this one; the last step also ends and is saved. */
+    /** Decides and reports the steps up to {@code through}. At the last step, the worker also finishes and saves. */
     private record Advance(long through) {}
 
-    /** The process is killed and another one starts. */
+    /** Simulates a kill and restart of the process. */
     private record Die() {}
 
     private record Doubt() {}
@@ -66,7 +66,7 @@ final class ScriptedWorker {
     private long decidedIn;
     private long enteredIn;
     volatile Endpoint feed;
-    /** What it says of its links when it is stopped, or null. */
+    /** The link failure to report when stopped, or null. */
     volatile String unreached;
 
     private long advanceTo;
@@ -108,17 +108,17 @@ final class ScriptedWorker {
         ref.tell(new Die());
     }
 
-    /** Says that its copy of a bucket is not what the first member has. */
+    /** Reports that this worker's replica of a bucket differs from the first member's. */
     void doubt() {
         ref.tell(new Doubt());
     }
 
-    /** Says that its step is overdue. */
+    /** Reports the current step as overdue. */
     void complain() {
         ref.tell(new Complain());
     }
 
-    /** Its machine is taken away. */
+    /** Simulates the removal of the worker's machine. */
     void leave(ActorTestKit kit) {
         kit.stop(ref);
     }
@@ -134,7 +134,7 @@ final class ScriptedWorker {
         });
     }
 
-    /** Until it is told to advance, it is as if it computed a long step. */
+    /** Sends a heartbeat. Until asked to advance, the worker appears to be computing a long step. */
     private Behavior<Object> onBeat(Beat beat) {
         if (coordinator != null) {
             Progress progress = new Progress(Activity.COMPUTING, ++beats, beats, 0);
@@ -305,7 +305,10 @@ final class ScriptedWorker {
         return Behaviors.same();
     }
 
-    /** Steps but the newest are stable at once; the newest is when a further one is decided, or as the last. */
+    /**
+     * Decides steps and reports all but the newest as stable. The newest becomes stable with the next step, or at once
+     * if it is the last.
+     */
     private void proceed(long through) {
         long number = plan.generation().number();
         while (decided < Math.min(through, plan.lastStep())) {

@@ -38,7 +38,8 @@ class OutcomeRuleTest {
 
     @Test
     void targetsCountAlikeWhereTheLossIsAMeanOverThem() {
-        // the reduced gradient is a mean over 2 leaves of sums over 1 and 9 targets: the mean over 10 is a fifth of it
+        // The reduced gradient averages 2 leaves, which sum over 1 and 9 targets. The mean over all 10 targets is a
+        // fifth of that.
         Decision decision = decide(true, 0.4, new double[] {2, 18}, new long[] {1, 9}, 16);
 
         assertThat(decision.loss()).isEqualTo(2);

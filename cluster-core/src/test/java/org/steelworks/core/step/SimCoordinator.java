@@ -25,13 +25,16 @@ import org.steelworks.core.run.machine.RunNotice;
 import org.steelworks.core.run.machine.RunPlanSettings;
 import org.steelworks.core.step.SimDurations.Operation;
 
-/** The coordinator process: one {@link CoordinatorMachine} per life; journal, ledger and checkpoints outlive it. */
+/**
+ * A simulated coordinator process. Each incarnation has a new {@link CoordinatorMachine}. The journal, ledger and
+ * checkpoints survive restarts.
+ */
 final class SimCoordinator implements CoordinatorPort {
     private static final long MS = 1_000_000L;
-    /** Who could answer for so long is known to the coordinator. */
+    /** A worker that has been responsive for this long must be known to the coordinator. */
     private static final long WELL_NS = 4_000 * MS;
 
-    /** A coordinator that is told to end waits so long for members of the running generation. */
+    /** How long a coordinator that is shutting down waits for the running generation's members to register. */
     private static final long GRACE_NS = 1_500 * MS;
 
     private record Save(long step, long since, boolean timed, Map<Integer, long[]> buckets) {}
@@ -39,7 +42,7 @@ final class SimCoordinator implements CoordinatorPort {
     private final SimWorld world;
     private CoordinatorMachine machine;
     private long life;
-    /** What the files of reported parts hold. */
+    /** The simulated file contents of each reported part. */
     private final Map<WorkerProtocol.PartReport, Map<Integer, long[]>> files = new IdentityHashMap<>();
     /** The checkpoint that is being collected or published, or null. */
     private Save save;
@@ -49,12 +52,12 @@ final class SimCoordinator implements CoordinatorPort {
     private long awakeAtNs;
     private boolean stopJournalled;
     private boolean suspended;
-    /** When members that all were there heard that the node ends, or -1. */
+    /** The time at which a running generation was suspended for node shutdown, or -1. */
     private long suspendedNs;
 
     private long startNs;
     private int placing;
-    /** Members that the machine has heard of and not lost. */
+    /** The members that have registered and have not been lost. */
     private final Set<Member> present = new HashSet<>();
     /** Whether a chapter is being made durable. */
     private boolean turning;
@@ -89,7 +92,7 @@ final class SimCoordinator implements CoordinatorPort {
         turning = false;
         startNs = world.now();
         if (world.journal != null) {
-            // now and then the successor is on another node, and so is what it feeds
+            // Sometimes the successor runs on another node, which also moves the feed.
             machine.takeover().recover(world.journal, stopJournalled, world.random.nextInt(3) == 0);
         }
         machine.takeover().data(world.dataPlace, world.dataWaiting > 0);
@@ -102,7 +105,7 @@ final class SimCoordinator implements CoordinatorPort {
     private void tick(long ofLife) {
         world.in(world.tickNs(10 * MS), () -> {
             if (machine != null && life == ofLife) {
-                // one that was held up sees the time before the messages that came meanwhile
+                // After a pause, the tick is delivered before the queued messages.
                 if (world.now() >= awakeAtNs) {
                     machine.onTick(world.now());
                     while (machine != null && !held.isEmpty()) {
@@ -114,7 +117,7 @@ final class SimCoordinator implements CoordinatorPort {
         });
     }
 
-    /** Runs now, or when the process is continued; never in another life. */
+    /** Runs the input now, or when the paused process resumes. A restart drops it. */
     private void whenAwake(Runnable input) {
         if (machine == null) {
             return;
@@ -126,12 +129,12 @@ final class SimCoordinator implements CoordinatorPort {
         }
     }
 
-    /** The process is stopped for a while and then goes on as if nothing had been. */
+    /** Pauses the process for the given time, as SIGSTOP and SIGCONT would. */
     void hang(long forNs) {
         awakeAtNs = world.now() + forNs;
     }
 
-    /** A user asks the run to stop; it is durable before anything follows. */
+    /** Simulates a user's stop request, which is journalled before it takes effect. */
     void stop() {
         whenAwake(() -> {
             stopJournalled = true;
@@ -139,10 +142,10 @@ final class SimCoordinator implements CoordinatorPort {
         });
     }
 
-    /** The coordinator's node is told to end; whoever comes after it knows nothing of that. */
+    /** Simulates a graceful node shutdown. It is not journalled, so a successor is unaware of it. */
     void suspend() {
         whenAwake(() -> {
-            // with a plan but no members yet, those that train are about to register
+            // Just after a takeover, the training members have yet to register.
             if (machine.phase() == CoordinatorMachine.Phase.WAITING && world.now() - startNs < GRACE_NS) {
                 world.in(10 * MS, this::suspend);
                 return;
@@ -155,12 +158,12 @@ final class SimCoordinator implements CoordinatorPort {
         });
     }
 
-    /** The data of the run were changed, durably. */
+    /** Signals that a change to the run's data has been stored durably. */
     void dataWaits() {
         whenAwake(() -> machine.onDataWaits(world.now()));
     }
 
-    /** Another node feeds the run, whatever it is doing. */
+    /** Moves the feed to another node, in any phase. */
     void feedMoved() {
         whenAwake(
                 () -> machine.onFeedMoved(Reason.plain("the training data now comes from another node"), world.now()));
@@ -181,7 +184,7 @@ final class SimCoordinator implements CoordinatorPort {
         world.in(100 * MS + world.random.nextInt(3000) * MS, this::start);
     }
 
-    /** The machine of the coordinator is gone with its disk: the successor has copies that may be older. */
+    /** Simulates the loss of the coordinator's machine and disk. The successor's copies of the files may be stale. */
     void lose() {
         if (machine != null) {
             kill();
@@ -212,7 +215,7 @@ final class SimCoordinator implements CoordinatorPort {
         });
     }
 
-    /** Only workers of another fingerprint are left: the run goes on with them in a new chapter. */
+    /** Starts a new chapter once only workers with a different fingerprint remain. */
     private void turnTo(int machines) {
         if (machine.phase() != CoordinatorMachine.Phase.WAITING || !present.isEmpty()) {
             return;
@@ -308,7 +311,7 @@ final class SimCoordinator implements CoordinatorPort {
         }
     }
 
-    /** Runs unless the save was given up meanwhile. */
+    /** Runs the action after a delay, unless the save has been abandoned. */
     @SuppressWarnings("ReferenceEquality")
     private void later(Save open, long delayNs, Runnable action) {
         world.in(
@@ -398,7 +401,7 @@ final class SimCoordinator implements CoordinatorPort {
     @Override
     public void expel(Member member, Reason reason) {
         expelled.add(member);
-        // its process may have ended before it was heard of
+        // The process may have exited before its registration arrived.
         present.remove(member);
         kill(member);
     }
@@ -464,7 +467,7 @@ final class SimCoordinator implements CoordinatorPort {
         });
     }
 
-    /** Plans that waited for the database are written in their order. */
+    /** Journals a plan. Delayed writes never replace a newer generation. */
     private void keep(GenerationPlan plan) {
         if (world.journal == null
                 || world.journal.generation().number() <= plan.generation().number()) {
@@ -494,7 +497,7 @@ final class SimCoordinator implements CoordinatorPort {
         });
     }
 
-    /** Going back to a checkpoint is right only where some bucket has no holder among those who can answer. */
+    /** Checks that the run falls back to a checkpoint only if some bucket has no responsive holder. */
     private void checkNoStateIsGivenUp() {
         if (world.ledger.size() < world.lostThrough) {
             return;
@@ -504,7 +507,7 @@ final class SimCoordinator implements CoordinatorPort {
                 newest < 0, "the run goes back to a checkpoint though all buckets of step " + newest + " have holders");
     }
 
-    /** The checkpoint of a run that ends in order is of the last step that the members have all of. */
+    /** Checks that a graceful shutdown saved the last step for which the members hold every bucket. */
     private void checkNoStepIsForgotten(long saved) {
         if (world.ledger.size() < world.lostThrough) {
             return;
@@ -515,7 +518,10 @@ final class SimCoordinator implements CoordinatorPort {
                 "ended with step " + saved + " though all buckets of step " + newest + " have holders");
     }
 
-    /** Newest step that those have all of who could answer for so long, or -1. */
+    /**
+     * Returns the newest decided step among workers that have been responsive for {@code forNs}, or -1 if they do not
+     * hold all its buckets.
+     */
     private long newestWithAllHolders(long forNs) {
         List<StepMachine> well = world.workers.stream()
                 .filter(worker -> worker.alive() && !worker.hangs() && !expelled.contains(worker.member()))
@@ -555,7 +561,7 @@ final class SimCoordinator implements CoordinatorPort {
         int chapters = world.chapter + world.healed;
         long last = steps.get(steps.size() - 1).step();
         world.in(world.durations.of(Operation.RECORD), () -> {
-            // the files answer for the steps of a chapter before the next one begins
+            // Acknowledgements never arrive after the next chapter has begun.
             if (machine != null && life == ofLife && chapters == world.chapter + world.healed) {
                 machine.onRecorded(last, world.now());
             }
@@ -563,7 +569,7 @@ final class SimCoordinator implements CoordinatorPort {
     }
 
     private long generationStep;
-    /** When a worker was first left out, or -1. */
+    /** The time of the first expulsion, or -1. */
     long firstExpelledNs = -1;
 
     @Override
@@ -596,7 +602,7 @@ final class SimCoordinator implements CoordinatorPort {
         world.ended = true;
     }
 
-    /** Stopped as asked: a checkpoint of the last step is there; the run is resumed by another coordinator. */
+    /** Checks that a requested stop saved the last step, then lets a new coordinator resume the run. */
     private void stopped(long step) {
         world.check(stopJournalled || suspended, "stopped without being asked to");
         world.check(step <= world.ledger.size(), "stopped at step " + step + " before that is recorded");

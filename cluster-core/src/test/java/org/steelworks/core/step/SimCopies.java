@@ -8,12 +8,12 @@ import org.steelworks.core.generation.Generation;
 import org.steelworks.core.generation.Member;
 
 /**
- * The copy invariant: a worker frees a bucket only if enough other copies remain, on enough machines. A copy counts from the
- * moment that a worker has received it, or has all it needs to make it. A copy that a fault destroyed after its worker was stopped still counts,
- * because nobody can know of that in time.
+ * Checks the replication invariant: a worker frees a bucket only if enough other copies remain on enough machines. A
+ * copy counts once a worker has received it or has everything needed to compute it. A copy that a fault destroys after
+ * its worker was stopped still counts, because the protocol cannot detect that loss in time.
  */
 final class SimCopies {
-    /** A worker's memory got the state of a bucket after a step. */
+    /** A member's in-memory copy of a bucket's state after a step. */
     private record Copy(Member member, int bucket, long step) {}
 
     private final SimWorld world;
@@ -31,7 +31,10 @@ final class SimCopies {
         freedIn.put(new Copy(member, bucket, step), Long.MAX_VALUE);
     }
 
-    /** A member frees all buckets but {@code held}, and {@code current} are those that it had at the base. */
+    /**
+     * Records and checks that a member frees all buckets except {@code held}. {@code current} are the buckets that it
+     * had at the base step.
+     */
     void retained(Member member, Generation generation, long base, BitSet current, BitSet held) {
         current.stream().filter(bucket -> !held.get(bucket)).forEach(bucket -> check(member, generation, base, bucket));
         freedIn.replaceAll((copy, freed) ->

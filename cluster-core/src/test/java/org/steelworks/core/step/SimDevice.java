@@ -7,7 +7,7 @@ import org.steelworks.core.progress.Progress;
 
 /** A device thread on virtual time. A running operation advances the progress counter, and a hung one does not. */
 final class SimDevice {
-    /** The counter advances once in this time, as with kernel calls that are longer than the time between heartbeats. */
+    /** The interval between progress counter increments. It models kernel calls that outlast the heartbeat interval. */
     private static final long KERNEL_NS = 700_000_000L;
 
     private record Task(Activity activity, long durationNs, Runnable then) {}
@@ -53,7 +53,7 @@ final class SimDevice {
         });
     }
 
-    /** Gradient and validation passes end after their present kernel call. Their results are not wanted any more. */
+    /** Cancels gradient and validation passes. A running pass ends after its current kernel call. */
     void cancel() {
         queue.removeIf(SimDevice::isCancellable);
         if (running != null && isCancellable(running)) {

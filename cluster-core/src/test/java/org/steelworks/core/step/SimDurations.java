@@ -23,7 +23,7 @@ final class SimDurations {
     private static final long MS = 1_000_000L;
     private static final long SHORT_MS = 20;
     private static final long LONGEST_MS = 30 * 60_000;
-    /** About what a step takes when all operations are short. */
+    /** The approximate step time when all operations are short. */
     private static final long SHORT_STEP_NS = 200 * MS;
 
     private final Map<Operation, Long> durations = new EnumMap<>(Operation.class);

@@ -2,7 +2,7 @@ package org.steelworks.core.step;
 
 import org.steelworks.core.generation.Decision;
 
-/** Weights and moments of all buckets, a number each. */
+/** Simulated training state, with one weight and one moment per bucket. */
 final class SimState {
     private final long[] weights;
     private final long[] moments;
@@ -20,7 +20,7 @@ final class SimState {
         return new SimState(weights.clone(), moments.clone());
     }
 
-    /** The weights themselves. */
+    /** Returns the backing array without copying it. */
     long[] weights() {
         return weights;
     }

@@ -12,10 +12,11 @@ import org.steelworks.core.leaf.LeafTree;
 import org.steelworks.core.tensor.Bfloat16;
 
 /**
- * Training with 64-bit hashes for tensors: every sum is a hash that is neither commutative nor associative, so a wrong
- * order, a missing part or a stale weight gives another value, and so does a step from samples that do not know of data
- * added before it. {@link #reference} is the run of one worker without any fault, computed by a plain loop.
- * With bf16 sums, a gradient is four bf16 numbers instead, and each sum and the mean are rounded.
+ * Simulates training with 64-bit hashes in place of tensors. Addition is neither commutative nor associative, so a
+ * wrong order, missing part, stale weight or outdated data changes the result. {@link #reference} computes the expected
+ * values as a fault-free single-worker run.
+ *
+ * <p>With bf16 reduction, a gradient is four bf16 numbers instead, and every sum and the mean are rounded.
  */
 final class SimValues {
     private static final int VALIDATE_EVERY = 3;
@@ -26,15 +27,15 @@ final class SimValues {
     final long steps;
     final LeafTree tree;
     final StepSpec science;
-    /** The step whose first leaf has no finite loss, whoever computes it; 0 for none. */
+    /** The step whose first leaf has a non-finite loss on every worker, or 0 for none. */
     final long badStep;
 
     final boolean bf16;
 
-    /** Data come in behind these steps, in order. */
+    /** The steps after which data was added, in order. */
     private final List<Long> dataAfter;
 
-    /** Behind these steps the run went on with machines that compute other bits, in order. */
+    /** The steps after which the run moved to machines with different numerics, in order. */
     private final List<Long> chaptersAfter;
 
     private final List<SimState> states = new ArrayList<>();
@@ -60,14 +61,14 @@ final class SimValues {
                 List.of());
     }
 
-    /** The same training with other data behind step {@code step}. */
+    /** Returns a copy whose data changes after {@code step}. */
     SimValues withDataAfter(long step) {
         List<Long> more = new ArrayList<>(dataAfter);
         more.add(step);
         return new SimValues(science, steps, badStep, bf16, more, chaptersAfter);
     }
 
-    /** The same training, behind step {@code step} on machines that compute other bits. */
+    /** Returns a copy that moves to machines with different numerics after {@code step}. */
     SimValues withChapterAfter(long step) {
         List<Long> more = new ArrayList<>(chaptersAfter);
         more.add(step);
@@ -165,7 +166,7 @@ final class SimValues {
         return states.get((int) step).weight(bucket);
     }
 
-    /** State after a step, of the run without faults. */
+    /** Returns the reference run's state after a step. */
     SimState state(long step) {
         return states.get((int) step);
     }
@@ -185,7 +186,7 @@ final class SimValues {
         return bf16 ? rounded(i -> (int) mix(hash + i) * 0x1p-31f) : hash;
     }
 
-    /** Which machines count for a step: the last ones that began before it. */
+    /** Returns the index of the last chapter that began before the step. */
     private int chapter(long step) {
         int chapter = chaptersAfter.size();
         while (chapter > 0 && chaptersAfter.get(chapter - 1) >= step) {

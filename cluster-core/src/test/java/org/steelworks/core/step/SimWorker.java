@@ -30,8 +30,8 @@ import org.steelworks.core.protocol.WorkerProtocol;
 import org.steelworks.core.step.SimDurations.Operation;
 
 /**
- * A worker slot: one {@link StepMachine} per life, and memory that is overwritten in place like the real one, so that
- * a buffer reused too early gives a wrong value.
+ * A simulated worker slot, with a new {@link StepMachine} for each incarnation. Its memory is overwritten in place as
+ * in a real worker, so reusing a buffer too early produces a wrong value.
  */
 final class SimWorker implements StepPort {
     private static final long MS = 1_000_000L;
@@ -39,10 +39,10 @@ final class SimWorker implements StepPort {
     /** A node of one bucket's tree. */
     private record Place(int bucket, LeafTree.Node node) {}
 
-    /** A root in the memory of another life, which outlives it. */
+    /** A reference to a root in another process's shared memory, which outlives that process. */
     private record Remote(Map<Place, Long> memory, long[] edition, long sent) {}
 
-    /** A reduced bucket in the memory of another life, which outlives it. */
+    /** A reference to a reduced bucket in another process's shared memory, which outlives that process. */
     private record RemoteReduced(long[] memory, long[] editions, long sent) {
         boolean intact(int bucket) {
             return editions[bucket] == sent;
@@ -53,11 +53,11 @@ final class SimWorker implements StepPort {
     private record Partial(long generation, Item item) {}
 
     private final Map<Object, Partial> partial = new HashMap<>();
-    /** Sums that run beside the backward pass. */
+    /** Sums that overlap with the backward pass. */
     private final Deque<Runnable> earlySums = new ArrayDeque<>();
 
     private boolean backward;
-    /** By bucket: the weights that others of this machine copy, and their edition. */
+    /** The weights of each bucket that are shared with workers on the same machine. */
     private long[] sharedWeights;
 
     private long[] weightEditions;
@@ -66,7 +66,7 @@ final class SimWorker implements StepPort {
     private final int slot;
     private final Deque<Runnable> held = new ArrayDeque<>();
     private long incarnation;
-    /** Which of the machines that have stood here since the beginning it runs on. */
+    /** The hardware version that this incarnation runs on. It changes when all machines are replaced. */
     private int machines;
 
     private Member member;
@@ -77,31 +77,31 @@ final class SimWorker implements StepPort {
     private boolean poisoned;
 
     private SimState state;
-    /** Buckets that it brought into its generation, unless a checkpoint has them too. */
+    /** The buckets held when the generation began. Empty unless its base is the members' memory. */
     private BitSet heldAtBase;
 
     private Map<Place, Long> ownRoots;
-    /** Roots that it added up for its machine. */
+    /** The sums that this worker computed as its machine's relay. */
     private Map<Place, Long> sums;
 
     private Map<Place, Long> inbox;
-    /** Roots that are read in the memory of another worker, when they are added up. */
+    /** Roots that are read from another worker's memory at summation time. */
     private Map<Place, Remote> remote;
 
     private long[] reduced;
-    /** Of the memory of gradients: another one as soon as what was sent from it is not to be read any more. */
+    /** The version of the gradient memory. Incrementing it invalidates references sent earlier. */
     private long[] edition;
-    /** Reduced buckets that other workers read, when they apply them. */
+    /** Reduced buckets in shared memory, which other workers read during their update. */
     private long[] shared;
-    /** Of the memory of each of them. */
+    /** The version of each shared reduced bucket. */
     private long[] sharedEditions;
-    /** Buckets that lie there. */
+    /** The buckets whose reduced gradient is in shared memory. */
     private BitSet sharing;
-    /** Reduced buckets that are read in the memory of another worker. */
+    /** Reduced buckets that are read from another worker's memory. */
     private Map<Integer, RemoteReduced> elsewhere;
 
     private SimDevice device;
-    /** Pieces of state that are arriving until then. */
+    /** The end time of the incoming state transfers. */
     private long receivingUntilNs;
 
     private long received;
@@ -109,7 +109,7 @@ final class SimWorker implements StepPort {
     private final Set<String> workDone = new HashSet<>();
     private final Set<String> copying = new HashSet<>();
     private long computing;
-    /** A computation that waits for weights, and the buckets they are of. */
+    /** A computation that is blocked until the awaited weights arrive. */
     private Runnable gated;
 
     private BitSet awaited = new BitSet();
@@ -124,7 +124,7 @@ final class SimWorker implements StepPort {
         return member;
     }
 
-    /** The machine that it shares memory with others on. */
+    /** Returns the host name. Workers on one host can share memory. */
     String host() {
         return id.node();
     }
@@ -137,7 +137,7 @@ final class SimWorker implements StepPort {
         return world.now() < awakeAtNs;
     }
 
-    /** Since when nothing of its own kept it from answering. */
+    /** Returns the time since which the process has been neither dead nor paused. */
     long wellSinceNs() {
         return wellSinceNs;
     }
@@ -206,7 +206,7 @@ final class SimWorker implements StepPort {
         });
     }
 
-    /** Runs now, or when the process is continued; never in another life. */
+    /** Runs the action now, or when the paused process resumes. A restart drops it. */
     void whenAwake(Runnable action) {
         if (!alive) {
             return;
@@ -247,7 +247,7 @@ final class SimWorker implements StepPort {
     }
 
     /**
-     * The operation that runs on its device now, or the next one, never ends. The process lives on.
+     * Makes the current or next device operation hang forever, while the process stays alive.
      *
      * @param spins whether the device thread keeps using the CPU
      */
@@ -258,9 +258,10 @@ final class SimWorker implements StepPort {
     }
 
     /**
-     * A bit of its state changes by itself.
+     * Flips a bit in a replicated bucket to simulate silent corruption.
      *
-     * @return false where nobody could notice: nobody else has state of the same step, or the run is about to end
+     * @return false if nothing was flipped because it would be undetectable: no other worker has a replica of the same
+     *     step, or the run is about to end
      */
     boolean flip() {
         if (!alive || machine.phase() != StepMachine.Phase.STEPPING) {
@@ -283,14 +284,17 @@ final class SimWorker implements StepPort {
         return true;
     }
 
-    /** Its copies that will be compared again. A former holder's copy is only compute weights by then. */
+    /**
+     * Returns the held buckets that will take part in a replica comparison. A former holder has only compute weights by
+     * then.
+     */
     private BitSet compared() {
         BitSet copies = machine.held();
         copies.and(machine.plan().generation().heldBy(machine.index()));
         return copies;
     }
 
-    /** The next leaves it computes are not finite, as a failing device would have it. */
+    /** Makes the next computation non-finite, as on a faulty device. */
     void poison() {
         poisoned = true;
     }
@@ -309,7 +313,7 @@ final class SimWorker implements StepPort {
         if (to.equals(member)) {
             StopReport report = machine.onStop(number);
             if (report.prepared() > report.decided()) {
-                // it has the reduced gradients, and needs only the decision
+                // A prepared member has the reduced gradients and needs only the decision, so its copies count.
                 report.held().stream().forEach(b -> world.copies.written(member, b, report.prepared()));
             }
             Member life = member;
@@ -358,7 +362,7 @@ final class SimWorker implements StepPort {
 
     private void onDevice(Activity activity, long durationNs, Runnable work) {
         Member life = member;
-        // now and then the device is so slow that what it does outlives its generation
+        // Occasionally an operation is so slow that it outlives its generation.
         long slowNs = world.chance(0.03) ? world.random.nextInt(1500) * MS : 0;
         long ownNs = slot == world.slowSlot ? 10 * durationNs : durationNs;
         device.submit(activity, ownNs + slowNs, () -> {
@@ -376,7 +380,10 @@ final class SimWorker implements StepPort {
         passGate();
     }
 
-    /** The first kernel that needs them waits for weights on their way; nothing is queued behind it that could run earlier. */
+    /**
+     * Starts the blocked computation once all awaited weights have arrived. Nothing queued after it could have run
+     * earlier.
+     */
     private void passGate() {
         if (gated != null && awaited.isEmpty()) {
             Runnable open = gated;
@@ -403,7 +410,7 @@ final class SimWorker implements StepPort {
         }
         long leavesNs = world.durations.of(Operation.COMPUTE) + world.random.nextInt(50) * MS;
         onComputing(Activity.COMPUTING, ticket, leavesNs, () -> {
-            // the gradients of this step are computed in the memory of those of the step before
+            // This step's gradients overwrite those of the previous step.
             edition[0]++;
             elsewhere.clear();
             sharing.clear();
@@ -418,7 +425,7 @@ final class SimWorker implements StepPort {
                 losses[0] = Double.NaN;
             }
         });
-        // the roots of one bucket after the other are ready, and on their way, before the computation has ended
+        // Roots become ready and are sent bucket by bucket, before the computation ends.
         for (int b = world.values.buckets - 1; b >= 0; b--) {
             int bucket = b;
             onComputing(Activity.COMPUTING, ticket, 50 * MS / world.values.buckets, () -> {
@@ -517,7 +524,7 @@ final class SimWorker implements StepPort {
             }
             long result = world.values.finish(roots);
             keepReduced(bucket, result);
-            // sums are made in the memory of the roots
+            // Summing in place overwrites the roots.
             for (ExchangePlan.Root root : gathered) {
                 Map<Place, Long> memory = root.from() == me ? ownRoots : inbox;
                 memory.computeIfPresent(new Place(bucket, root.node()), (place, value) -> SimValues.mix(value + 1));
@@ -542,7 +549,7 @@ final class SimWorker implements StepPort {
         });
     }
 
-    /** Values of roots, or null where one is gone. */
+    /** Returns the roots' values, or null if one has been overwritten. */
     private Map<LeafTree.Node, Long> read(int bucket, List<ExchangePlan.Root> gathered, int me) {
         Map<LeafTree.Node, Long> roots = new HashMap<>();
         boolean lost = false;
@@ -561,7 +568,9 @@ final class SimWorker implements StepPort {
         return lost ? null : roots;
     }
 
-    /** In memory that others read, or in that of an own root. */
+    /**
+     * Stores a reduced bucket in shared memory if local peers read it, and otherwise over one of this worker's roots.
+     */
     private void keepReduced(int bucket, long result) {
         boolean apart = world.sharedMemory && readByOthers(bucket);
         sharing.set(bucket, apart);
@@ -574,7 +583,10 @@ final class SimWorker implements StepPort {
         }
     }
 
-    /** Whether others of this machine get a reduced bucket from this member in its generation, which may be another by now. */
+    /**
+     * Returns whether workers on this machine get the reduced bucket from this member under the current plan, which may
+     * have changed since the reduction began.
+     */
     private boolean readByOthers(int bucket) {
         Generation generation = machine.plan().generation();
         int me = machine.index();
@@ -656,7 +668,7 @@ final class SimWorker implements StepPort {
         world.trace(() -> member + " gen " + generation + " load " + base + " " + states + " " + compute);
         states.forEach(b -> world.copies.written(member, b, base.step()));
         if (source == null) {
-            // it was lost with the coordinator's disk before the plan came
+            // The checkpoint was lost with the coordinator's disk before the plan arrived.
             Member life = member;
             world.in(world.random.nextInt(5) * MS, () -> {
                 if (alive && life.equals(member)) {
@@ -695,7 +707,7 @@ final class SimWorker implements StepPort {
 
     // ---- data plane
 
-    /** The bytes are read while they are on their way, not when the machine says so. */
+    /** Reads the payload at transmission time, which is later than this call. */
     @Override
     public void send(int peer, Item item) {
         long generation = machine.generation();
@@ -712,12 +724,12 @@ final class SimWorker implements StepPort {
             return;
         }
         Member life = member;
-        // state is copied first, since others need not wait for whoever gets it
+        // State is copied immediately, because training does not wait for its receiver.
         long[] copy = item.kind() == ItemKind.STATE ? bytes(item) : null;
         world.in(world.random.nextInt(2_000_000), () -> {
             if (alive && life.equals(member) && machine.generation() == generation) {
                 long[] bytes = copy == null ? bytes(item) : copy;
-                // now and then a bucket's state takes longer than a step
+                // In some schedules a state transfer takes longer than a step.
                 long longerNs = copy != null && world.slowCopies ? world.random.nextInt(300) * MS : 0;
                 Runnable arrive = () -> world.frame(slot, to.slot, () -> to.arrive(generation, from, item, bytes));
                 if (copy != null && to.alive && to.machine.phase() == StepMachine.Phase.CATCHING_UP) {
@@ -729,7 +741,10 @@ final class SimWorker implements StepPort {
         });
     }
 
-    /** State for a member that waits for it. Pieces arrive all the time, and a request for it while it is on its way changes nothing. */
+    /**
+     * Transfers state to a member that is catching up. The receiver sees continuous progress, and repeated requests
+     * during the transfer are ignored.
+     */
     private void copy(SimWorker to, String what, long longerNs, Runnable arrive) {
         long durationNs = world.durations.of(Operation.COPY) + longerNs;
         if (copying.add(what)) {
@@ -741,7 +756,10 @@ final class SimWorker implements StepPort {
         }
     }
 
-    /** The receiver reads the bytes in this life's memory: a reduced bucket when it applies it, a root when it adds it up. */
+    /**
+     * Sends a shared-memory reference. The receiver reads a reduced bucket during its update, and a root during its
+     * sum.
+     */
     private void sendPlace(SimWorker to, long generation, int from, Item item) {
         if (item.kind() == ItemKind.GRADIENT) {
             Remote root = new Remote(ownRoots, edition, edition[0]);
@@ -752,7 +770,10 @@ final class SimWorker implements StepPort {
         }
     }
 
-    /** The receiver copies the weights when it learns their place. By then they may have been replaced. */
+    /**
+     * Sends a reference to shared weights. The receiver copies them on arrival, when they may already have been
+     * replaced.
+     */
     private void sendSharedWeights(SimWorker to, long generation, int from, Item item) {
         int b = item.bucket();
         if (sharedWeights[b] != state.weight(b)) {
@@ -822,14 +843,17 @@ final class SimWorker implements StepPort {
         }
     }
 
-    /** The memory is written from the claim until the last part. The data plane gives up other transfers of a complete item. */
+    /**
+     * Simulates a slow transfer, which writes to memory from the claim until the last part. Completing an item cancels
+     * its other transfers.
+     */
     private void arriveInParts(long generation, int from, Item item, long[] bytes) {
         Member life = member;
         Object transfer = new Object();
         partial.put(transfer, new Partial(generation, item));
         state.setWeight(item.bucket(), SimValues.mix(bytes[0]));
         if (item.step() > machine.plan().base().step()) {
-            // a duplicate of the step before, which a stalled connection held back
+            // Deliver a duplicate from the previous step, as if a stalled connection had delayed it.
             long[] older = {world.valuesOf(generation).weight(item.step() - 1, item.bucket())};
             arrive(generation, from, Item.weights(item.step() - 1, item.bucket()), older);
         }
@@ -971,7 +995,7 @@ final class SimWorker implements StepPort {
     public void report(StepNotice notice) {
         Member life = member;
         if (notice instanceof StepNotice.Computed || notice instanceof StepNotice.Waited) {
-            // changes nothing, so that it takes no chance from what does
+            // These notices are informational. They bypass the lossy link so that they consume no random numbers.
             world.in(MS, () -> world.coordinator.notice(life, notice));
             return;
         }

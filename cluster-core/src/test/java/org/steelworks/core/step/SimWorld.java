@@ -17,30 +17,33 @@ import org.steelworks.core.id.WorkerId;
 import org.steelworks.core.leaf.LeafRange;
 
 /**
- * One seeded schedule on virtual time: worker slots, a coordinator, links that lose, double and delay, kills, hangs
- * and partitions. Every effect is compared with the reference run as it happens.
+ * Runs one seeded schedule in virtual time, with worker slots, a coordinator and links that drop, duplicate and delay
+ * messages. It injects kills, hangs and partitions, and compares every effect with the reference run as it happens.
  */
 final class SimWorld {
     private static final long MS = 1_000_000L;
     private static final long FLAP_MS = 2000;
     private static final boolean TRACE = Long.getLong("steel.seed") != null;
-    /** One leaf of some steps takes so many times as long as a whole step does otherwise. */
+    /** The duration of a long leaf, as a multiple of a normal step. */
     static final int TIMES_AS_LONG = 50;
-    /** Steps between those; longer than it takes until members know how long a step is. */
+    /** The number of steps between long leaves. It exceeds the number needed to estimate the normal step time. */
     private static final int BETWEEN_LONG = 7;
 
     private static final int FEW = 50;
     private static final int GROWING_EVERY = 5;
-    /** One schedule in so many draws its durations from the whole range. Such a schedule takes a hundred times as long to simulate. */
+    /**
+     * One in this many schedules draws its durations from the full range, which takes about 100 times as long to
+     * simulate.
+     */
     private static final int SLOW_EVERY = 250;
 
-    /** The end of a link: a slot, or the coordinator as -1. */
+    /** A directed link. Each endpoint is a slot, or -1 for the coordinator. */
     private record Link(int from, int to) {}
 
     private record Event(long atNs, long order, Runnable action) {}
 
     final SplittableRandom random;
-    /** Of the run as it is to be, with all changes of the data that have their place. */
+    /** The reference run, including all data changes that have been assigned a step. */
     SimValues values;
 
     final int slots;
@@ -49,32 +52,32 @@ final class SimWorld {
     final List<SimWorker> workers = new ArrayList<>();
     final SimCoordinator coordinator;
     final SimCopies copies = new SimCopies(this);
-    /** What survives every crash. */
+    /** The published checkpoints, which survive process crashes. */
     final Map<Long, SimState> checkpoints = new HashMap<>();
 
     final List<Decision> ledger = new ArrayList<>();
-    /** Changes of the data that wait for their place. */
+    /** The number of data changes not yet assigned a step. */
     int dataWaiting;
 
     DataPlace dataPlace = DataPlace.NONE;
-    /** How often all machines were replaced by others that compute other bits. */
+    /** How many times all machines were replaced by ones with different numerics. */
     int machines;
-    /** Which of them the run's newest chapter is for. */
+    /** The hardware version of the run's newest chapter. */
     int chapter;
-    /** Last step before it. */
+    /** The last step before the newest chapter. */
     long opening;
 
-    /** Last step that the ledger had when the newest of its files were lost. */
+    /** The highest step that the ledger had reached when files were lost. */
     long lostThrough;
 
     GenerationPlan journal;
-    /** Until then the database takes nothing. */
+    /** The journal database is unavailable until this time. */
     long journalBackNs;
 
     boolean ended;
-    /** Whether somebody's state has a wrong bit, or what was made of it. */
+    /** Whether some worker's state contains a flipped bit or was derived from one. */
     boolean spoilt;
-    /** Bits that changed by themselves, and how often the run went back for one. */
+    /** The number of injected bit flips. */
     int flips;
 
     int healed;
@@ -82,30 +85,30 @@ final class SimWorld {
     int steppedBack;
     int stops;
     int suspends;
-    /** Frames of an older or newer generation than their receiver's. */
+    /** The number of frames dropped because their generation differed from the receiver's. */
     int dropped;
     /** Whether workers read gradients in one another's memory instead of sending them. */
     final boolean sharedMemory;
-    /** Such readings that came too late: the memory was about to be written again. */
+    /** The number of shared-memory reads that found their data invalidated. */
     int moved;
     /** Whether the state of a bucket takes long to copy. */
     final boolean slowCopies;
     /** Sums that ended while the backward pass was running. */
     long earlySums;
-    /** Steps after which a chapter began. The new chapter does not make up their validation. */
+    /** The steps after which a chapter began. The new chapter does not run their missed validation. */
     private final Set<Long> chapterEnds = new HashSet<>();
-    /** Buckets whose state came while steps went on. */
+    /** The number of bucket states received during training. */
     int copiedMeanwhile;
     /** Loads on a machine that has only a part of the checkpoint. */
     int partialLoads;
     /** Roots that were added up before they left their machine. */
     int sums;
 
-    /** Complaints of members that a step takes too long. */
+    /** The number of reports of an overdue step. */
     int overdue;
     /** The worker whose device is ten times as slow as the others', or -1. */
     int slowSlot = -1;
-    /** Workers that the coordinator named as slow, with the steps of their generation until then. */
+    /** The workers reported as slow, each with the number of steps into its generation at which that happened. */
     final Map<String, Long> named = new TreeMap<>();
     /** Whether some leaves take fifty times as long as others. */
     final boolean longLeaves;
@@ -115,20 +118,20 @@ final class SimWorld {
     final long saveEveryNs;
 
     final Set<Long> timedCheckpoints = new HashSet<>();
-    /** Plans that were sent. */
+    /** The number of generations formed. */
     int generations;
-    /** Validations that a stop cut short and a later generation made up. */
+    /** The number of validations that a stop interrupted and a later generation completed. */
     int madeUp;
     /** Whether it is an error when a worker does the same load, validation batch or snapshot twice. */
     boolean forbidsRepeats;
 
     boolean endedAsNotFinite;
-    /** What {@code train.non_finite} says. */
+    /** Whether {@code train.non_finite} is {@code skip}. */
     final boolean skipNonFinite;
 
     final Map<String, Integer> faults = new TreeMap<>();
 
-    /** What was to be computed before data changed, by the number of the last generation that was fed as before. */
+    /** The reference runs from before each data change, keyed by the last generation that used the old data. */
     private final NavigableMap<Long, SimValues> valuesBefore = new TreeMap<>();
 
     private final PriorityQueue<Event> queue = new PriorityQueue<>(
@@ -150,7 +153,7 @@ final class SimWorld {
         this(seed, true, seed % SLOW_EVERY == 1, false);
     }
 
-    /** Without any, all workers there early, and leaves of very different length: nobody is to be blamed. */
+    /** Creates a fault-free schedule with early joins and very uneven leaves. No worker should be reported as slow. */
     static SimWorld undisturbed(long seed) {
         return new SimWorld(seed, false, false, false);
     }
@@ -170,19 +173,19 @@ final class SimWorld {
         return world;
     }
 
-    /** A time within what would be so many milliseconds in a schedule of short operations. */
+    /** Returns a random delay below {@code withinMs}, scaled to this schedule's operation durations. */
     private long sometime(int withinMs) {
         return random.nextInt(withinMs) * MS * durations.stretch();
     }
 
-    /** Nothing happens but that one worker is ten times as slow as the others. */
+    /** Creates a fault-free schedule in which one worker is ten times slower. */
     static SimWorld withASlowWorker(long seed) {
         SimWorld world = undisturbed(seed);
         world.slowSlot = 0;
         return world;
     }
 
-    /** Nothing happens but a wrong bit in the memory of one worker. */
+    /** Creates a schedule whose only fault is a bit flip in one worker's memory. */
     static SimWorld withAWrongBit(long seed) {
         SimWorld world = undisturbed(seed);
         world.in(world.random.nextInt(5000) * MS, world::flip);
@@ -230,7 +233,7 @@ final class SimWorld {
         }
     }
 
-    /** Whether a range has the leaf that takes long in a step. */
+    /** Returns whether the range contains the step's long leaf. */
     boolean isLong(long step, LeafRange leaves) {
         int leaf = (int) (step * 31 % values.leaves);
         return longLeaves && step % BETWEEN_LONG == 0 && leaf >= leaves.from() && leaf < leaves.to();
@@ -279,7 +282,7 @@ final class SimWorld {
         }
     }
 
-    /** No machine is left that computes the run's bits. */
+    /** Replaces every machine with one that has a different fingerprint. */
     private void replaceMachines() {
         if (!ended) {
             count("machines replaced");
@@ -288,7 +291,7 @@ final class SimWorld {
         }
     }
 
-    /** Makes a chapter durable: it begins with the newest checkpoint, and later steps count no more. */
+    /** Durably starts a chapter at the newest checkpoint and discards later steps. */
     void beginChapter(int with) {
         chapter = with;
         opening = checkpoints.keySet().stream().mapToLong(s -> s).max().orElse(0);
@@ -298,7 +301,10 @@ final class SimWorld {
         trace(() -> "chapter " + chapter + " begins behind step " + opening);
     }
 
-    /** Whoever coordinates next has copies of the run's files, which may be behind: ledger first, then checkpoints. */
+    /**
+     * Simulates failover to stale copies of the run's files. Drops a random tail of the ledger, the checkpoints after
+     * its new end, and some older ones.
+     */
     void loseFiles() {
         lostThrough = Math.max(lostThrough, ledger.size());
         long least = Math.max(opening, dataPlace.step());
@@ -308,14 +314,14 @@ final class SimWorld {
         trace(() -> "files lost behind step " + kept + ", checkpoints left " + checkpoints.keySet());
     }
 
-    /** Data are added or mixed anew, one to the protocol, while the run goes on, whatever it is doing. */
+    /** Requests a data change in any phase of the run. The protocol treats added data and new mixture weights alike. */
     private void changeData() {
         count("data changed");
         dataWaiting++;
         coordinator.dataWaits();
     }
 
-    /** Makes durable where all changes that wait come in. */
+    /** Durably assigns the step after which all pending data changes take effect. */
     void place(DataPlace asked) {
         if (dataWaiting == 0) {
             return;
@@ -328,7 +334,7 @@ final class SimWorld {
         trace(() -> "data come in: " + dataPlace);
     }
 
-    /** What members of a generation have to compute. */
+    /** Returns the reference values for a generation. */
     SimValues valuesOf(long generation) {
         Map.Entry<Long, SimValues> before = valuesBefore.ceilingEntry(generation);
         return before == null ? values : before.getValue();
@@ -342,7 +348,7 @@ final class SimWorld {
         return nowNs;
     }
 
-    /** Runs until the end of the training run; fails by exception. */
+    /** Simulates until training ends. Throws if an invariant is violated. */
     void run() {
         long limitNs = faultsEndNs + 600_000 * MS * (1 + durations.stretch());
         while (!ended) {
@@ -391,12 +397,12 @@ final class SimWorld {
         }
     }
 
-    /** The same of values that follow from a state in which a bit has changed by itself. */
+    /** Like {@link #check}, but tolerates a mismatch while an injected bit flip is in effect. */
     void checkBits(boolean holds, String what) {
         check(holds || spoilt, what);
     }
 
-    /** A bit of somebody's state changes by itself as soon as that can be noticed. */
+    /** Injects a bit flip as soon as it would be detectable. */
     private void flip() {
         if (!ended && !workers.get(random.nextInt(slots)).flip()) {
             in(20 * MS, this::flip);
@@ -406,7 +412,7 @@ final class SimWorld {
         }
     }
 
-    /** Goes back behind a step from which on the state is in doubt. */
+    /** Rolls back to the newest checkpoint at or before the last trusted step. */
     void distrust(long trusted) {
         check(spoilt, "the state is doubted though nothing is wrong with it");
         check(ledger.size() - trusted <= 2L * values.science.weightsDigestEvery() + 1, "the doubt comes late");
@@ -427,7 +433,10 @@ final class SimWorld {
         }
     }
 
-    /** After the first half minute everybody ticks only as often as heartbeats need, which keeps hours of virtual time affordable. */
+    /**
+     * Returns the tick interval. After 30 s it grows to the heartbeat interval, which keeps hours of virtual time cheap
+     * to simulate.
+     */
     long tickNs(long usualNs) {
         return nowNs > 30_000 * MS ? StepMachine.HEARTBEAT_NS : usualNs;
     }
@@ -440,7 +449,7 @@ final class SimWorld {
         return !calm() && random.nextDouble() < rate;
     }
 
-    /** A frame between workers: may be lost, doubled, late or overtaken. */
+    /** Sends a frame between workers. It may be dropped, duplicated, delayed or reordered. */
     void frame(int from, int to, Runnable delivery) {
         if (isCut(from, to) || chance(lossRate)) {
             return;
@@ -517,7 +526,7 @@ final class SimWorld {
                 coordinator.hang(random.nextInt(4000) * MS);
             }
             case 8, 9 -> {
-                // in a step that is skipped anyway nobody would notice a wrong gradient
+                // A wrong gradient would go unnoticed in a step that is skipped anyway.
                 if (poisonings < 2 && values.badStep == 0) {
                     count("not finite once");
                     poisonings++;
@@ -555,7 +564,7 @@ final class SimWorld {
                 in(2 * FLAP_MS * MS, () -> cutFor(links, FLAP_MS * MS));
             }
             case 17 -> {
-                // finding one can take minutes of virtual time, and twice as long after each one that was found
+                // Inject at most one: detection can take minutes of virtual time, and the timeout doubles after each.
                 if (!faults.containsKey("device hangs") && random.nextInt(3) == 0) {
                     count("device hangs");
                     workers.get(slot).hangDevice(random.nextInt(10) == 0);
@@ -569,14 +578,14 @@ final class SimWorld {
         }
     }
 
-    /** All workers of the host on which this one is. */
+    /** Returns all workers on the same host as this slot. */
     private List<SimWorker> hostOf(int slot) {
         return workers.stream()
                 .filter(worker -> worker.host().equals(workers.get(slot).host()))
                 .toList();
     }
 
-    /** Workers of a host hear and are heard only among themselves, or are not heard outside. */
+    /** Isolates a host in both directions, or drops only its outgoing traffic. */
     private void cutOff(List<SimWorker> host, boolean bothWays) {
         List<Link> links = new ArrayList<>();
         for (int slot = 0; slot < slots; slot++) {
@@ -594,7 +603,7 @@ final class SimWorld {
         cutFor(links);
     }
 
-    /** Nobody hears a worker of another host, or the coordinator. */
+    /** Isolates every host from the other hosts and from the coordinator. */
     private void cutAllOff() {
         List<Link> links = new ArrayList<>();
         for (int from = -1; from < slots; from++) {
@@ -640,7 +649,7 @@ final class SimWorld {
         in(forNs, () -> links.forEach(cut::remove));
     }
 
-    /** Whether no link of this worker was cut for so long. */
+    /** Returns whether none of the worker's links was cut in the last {@code ns} nanoseconds. */
     boolean reachableFor(SimWorker worker, long ns) {
         return nowNs - cutUntil.getOrDefault(worker.member().worker().slot(), Long.MIN_VALUE / 2) > ns;
     }

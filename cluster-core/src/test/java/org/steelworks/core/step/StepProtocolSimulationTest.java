@@ -18,7 +18,7 @@ class StepProtocolSimulationTest {
     /** Schedules whose operations take up to 30 minutes. */
     private static final int SLOW_SCHEDULES = Math.max(10, SCHEDULES / 400);
 
-    /** As where one prompt's answers are very long. */
+    /** Models a prompt whose completions are very long. */
     @Test
     void shouldBlameNobodyWhoseLeavesTakeFiftyTimesAsLong() {
         int several = 0;
@@ -125,7 +125,8 @@ class StepProtocolSimulationTest {
         for (long seed = only == null ? 0 : only; seed < (only == null ? 400 : only + 1); seed++) {
             SimWorld world = SimWorld.withAWrongBit(seed);
             if (world.values.badStep > 0) {
-                // a step that is never finite is computed by all in turn, who then disagree
+                // A step that is always non-finite is retried on each worker, and a bit flip would make their results
+                // disagree.
                 continue;
             }
             try {

@@ -10,7 +10,10 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.locks.LockSupport;
 
-/** A proxy on loopback that does one thing to the sender's bytes on its first connection. Later connections are sound. */
+/**
+ * A loopback proxy that injects one fault into the sender's bytes on its first connection. Later connections are
+ * unaffected.
+ */
 final class FaultyWire implements AutoCloseable {
     enum Fault {
         NONE,
@@ -19,7 +22,7 @@ final class FaultyWire implements AutoCloseable {
         STALL,
         RESET,
         FLIP,
-        /** Inserts again everything since the handshake. */
+        /** Replays everything sent since the handshake. */
         REPEAT
     }
 
@@ -49,7 +52,7 @@ final class FaultyWire implements AutoCloseable {
         return server.getLocalPort();
     }
 
-    /** What senders have written. */
+    /** Returns the bytes captured from senders. */
     byte[] seen() {
         return seen.toByteArray();
     }

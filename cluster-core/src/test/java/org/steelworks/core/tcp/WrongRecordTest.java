@@ -24,7 +24,10 @@ import org.steelworks.core.testkit.Fuzzed;
 import org.steelworks.core.testkit.SeedExtension;
 import org.steelworks.core.testkit.WrongInputs;
 
-/** Wrong records close their connection. The thread survives them, and every item's memory is returned. */
+/**
+ * Fuzzes the record reader. A malformed record must close its connection, leave the thread running and release every
+ * item's memory.
+ */
 @ExtendWith(SeedExtension.class)
 class WrongRecordTest implements Fuzzed, TcpSink {
     private static final int FIELDS = RecordHeader.LENGTH - RecordSeal.TAG;

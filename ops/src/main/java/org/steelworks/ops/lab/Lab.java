@@ -13,19 +13,20 @@ import org.steelworks.core.io.ChildProcess;
 import org.steelworks.core.io.Disk;
 
 /**
- * A network of machines on this one: each has an address, a {@code /dev/shm} and a folder of its own, and sees no folder of the
- * others. They are joined by a bridge that leads nowhere else. Needs root and iproute2. Not thread-safe.
+ * Emulates a network of machines on one host with Linux namespaces. Each machine has its own address, {@code /dev/shm}
+ * and folder, and cannot see the others' folders. An isolated bridge connects them. Needs root and iproute2. Not
+ * thread-safe.
  */
 public final class Lab implements AutoCloseable {
     private static final String PREFIX = "steel-lab-";
     private static final String SUBNET = "10.77.0.";
     private static final int BRIDGE = 254;
-    /** Place of the rules that drop packets. */
+    /** The priority of the routing rules that drop packets. */
     private static final String WALL = "77";
-    /** Place behind it of the rule by which the machine knows its own addresses; at first that is the foremost. */
+    /** The priority of the local-address rule. It is moved from its default of 0 so that the drop rules come first. */
     private static final String LOCAL = "78";
 
-    /** Its own folder alone is left of all machines' folders, and an empty memory. */
+    /** A script that hides the other machines' folders and mounts an empty {@code /dev/shm}. */
     private static final String OWN_FOLDERS =
             """
             mount --make-rprivate / && mount -t tmpfs lab /dev/shm && mount --bind "$1" "$2" && mount -t tmpfs lab "$3" \
@@ -39,9 +40,9 @@ public final class Lab implements AutoCloseable {
     private final TreeSet<Integer> machines = new TreeSet<>();
 
     /**
-     * A network without machines.
+     * Creates an empty network.
      *
-     * @param folder that will have a folder for each machine
+     * @param folder the parent of the machines' folders
      */
     public Lab(Path folder) throws IOException {
         this.folder = Files.createDirectories(folder).toRealPath();
@@ -52,7 +53,7 @@ public final class Lab implements AutoCloseable {
         run("ip", "-n", space(0), "link", "set", "bridge", "up");
     }
 
-    /** Networks of processes that were killed. */
+    /** Deletes the network namespaces that killed lab processes left. */
     private void removeLeft() throws IOException {
         for (String line : run("ip", "netns", "list").lines().toList()) {
             String space = line.split(" ")[0];
@@ -70,7 +71,7 @@ public final class Lab implements AutoCloseable {
         return name + "-" + machine;
     }
 
-    /** Adds a machine, from 1 on. */
+    /** Adds a machine and returns its number, counted from 1. */
     public int add() throws IOException {
         int machine = machines.isEmpty() ? 1 : machines.last() + 1;
         Files.createDirectories(folder(machine));
@@ -108,7 +109,7 @@ public final class Lab implements AutoCloseable {
         return SUBNET + machine;
     }
 
-    /** What the machine has on its disk. */
+    /** Returns the folder that serves as the machine's disk. */
     public Path folder(int machine) {
         return folder.resolve("machine-" + machine);
     }
@@ -118,7 +119,10 @@ public final class Lab implements AutoCloseable {
         return folder.resolve("own");
     }
 
-    /** Address of what is on no machine and is reached by all, see {@link #atBridge}. */
+    /**
+     * Returns the bridge's address, assigning it on first use. All machines can reach a service there; see
+     * {@link #atBridge}.
+     */
     public String bridge() throws IOException {
         String address = SUBNET + BRIDGE;
         if (!run("ip", "-n", space(0), "addr", "show", "dev", "bridge").contains(address + "/")) {
@@ -128,7 +132,7 @@ public final class Lab implements AutoCloseable {
         return address;
     }
 
-    /** What comes before a command that is to run there. */
+    /** Returns the command prefix that runs a program in the bridge's namespace. */
     public List<String> atBridge() {
         return List.of("ip", "netns", "exec", space(0));
     }
@@ -137,7 +141,7 @@ public final class Lab implements AutoCloseable {
         return stages.resolve("machine-" + machine);
     }
 
-    /** The same command, on the machine and in its folder. */
+    /** Rewrites a command to run in the machine's namespaces and folder. */
     public ProcessBuilder on(int machine, ProcessBuilder command) {
         List<String> all = new ArrayList<>(List.of("ip", "netns", "exec", space(machine), "unshare", "-m"));
         all.addAll(List.of("sh", "-c", OWN_FOLDERS, "sh"));
@@ -151,7 +155,7 @@ public final class Lab implements AutoCloseable {
         run("ip", "-n", space(0), "link", "set", port(machine), "down");
     }
 
-    /** Lets the machine send and receive no faster. */
+    /** Limits the machine's bandwidth in both directions. */
     public void slow(int machine, LinkRate rate) throws IOException {
         limit(space(machine), "wire", rate);
         limit(space(0), port(machine), rate);
@@ -164,25 +168,25 @@ public final class Lab implements AutoCloseable {
         run(command.toArray(String[]::new));
     }
 
-    /** Drops what comes to a range of the machine's ports, as a firewall in front of it does. */
+    /** Drops incoming UDP and TCP packets for a port range, like a firewall. */
     public void block(int machine, int first, int last) throws IOException {
         block(machine, "udp", first, last);
         block(machine, "tcp", first, last);
     }
 
-    /** The same for one protocol. */
+    /** Drops incoming packets of one protocol for a port range. */
     public void block(int machine, String protocol, int first, int last) throws IOException {
         List<String> command = new ArrayList<>(List.of("ip", "-n", space(machine), "rule", "add", "pref", WALL));
         command.addAll(List.of("iif", "wire", "ipproto", protocol, "dport", first + "-" + last, "blackhole"));
         run(command.toArray(String[]::new));
     }
 
-    /** Drops all that comes to the machine from one other; the opposite way stays open. */
+    /** Drops all packets that the machine receives from machine {@code to}. The opposite direction stays open. */
     public void deafen(int machine, int to) throws IOException {
         run("ip", "-n", space(machine), "rule", "add", "pref", WALL, "iif", "wire", "from", address(to), "blackhole");
     }
 
-    /** Connects the machine again as it was at first. */
+    /** Reconnects the machine and removes its rate limits and drop rules. */
     public void heal(int machine) throws IOException {
         run("ip", "-n", space(0), "link", "set", port(machine), "up");
         for (String[] end : new String[][] {{space(machine), "wire"}, {space(0), port(machine)}}) {
@@ -195,12 +199,12 @@ public final class Lab implements AutoCloseable {
         }
     }
 
-    /** Ends all processes of the machine as a power cut does. */
+    /** Kills all processes of the machine, simulating a power cut. */
     public void kill(int machine) throws IOException {
         processes(machine).forEach(ProcessHandle::destroyForcibly);
     }
 
-    /** Those that run on the machine. */
+    /** Returns the processes running on the machine. */
     public List<ProcessHandle> processes(int machine) throws IOException {
         return Stream.of(run("ip", "netns", "pids", space(machine)).split("\\s+"))
                 .filter(pid -> !pid.isEmpty())
@@ -209,7 +213,7 @@ public final class Lab implements AutoCloseable {
                 .toList();
     }
 
-    /** Deletes what the machine has on its disk. */
+    /** Empties the machine's disk. */
     public void wipe(int machine) throws IOException {
         Disk.delete(folder(machine));
         Files.createDirectories(folder(machine));
@@ -226,7 +230,7 @@ public final class Lab implements AutoCloseable {
         return said;
     }
 
-    /** Ends all machines and their network; their folders stay. */
+    /** Kills all machines and removes the network. Their folders remain. */
     @Override
     public void close() throws IOException {
         for (int machine : machines) {

@@ -28,8 +28,9 @@ import org.steelworks.ops.admin.join.JoinBundle;
 import org.steelworks.ops.node.process.WorkerProcesses;
 
 /**
- * A cluster on the machines of a lab, the first of which has its jobs and its dashboard; or the first ones, which have a database in
- * common and copies of one another's runs. Any thread.
+ * A cluster on the machines of a {@link Lab}. By default the first machine is the control node, with the jobs and the
+ * dashboard. Alternatively, the first few are control nodes that share a database and replicate each other's runs.
+ * Thread-safe.
  */
 public final class LabCluster implements AutoCloseable {
     private static final int CONTROL_PORT = 7701;
@@ -45,22 +46,22 @@ public final class LabCluster implements AutoCloseable {
     private final Authority authority;
     private final Map<Integer, ChildProcess> nodes = new HashMap<>();
     private final Map<Integer, Integer> workersOf = new HashMap<>();
-    /** Control nodes, the one that was started first at the head. */
+    /** The control nodes, in order of their latest start. */
     private final List<Integer> controls = new ArrayList<>();
 
     private final Map<Integer, ChildProcess> inside = new HashMap<>();
     private final List<Relay> outside = new ArrayList<>();
-    /** What several control nodes have in common, or null. */
+    /** The job storage that several control nodes share, or null. */
     private JobStorage jobs;
 
     private int controlNodes = 1;
 
     /**
-     * A cluster without machines.
+     * Creates an empty cluster.
      *
-     * @param dir folder of its own, empty or missing
-     * @param launcher the command {@code steel}, with what comes before its arguments
-     * @param workers of each machine
+     * @param dir the cluster's folder, which must be empty or missing
+     * @param launcher the command prefix that runs {@code steel}
+     * @param workers the default number of workers per machine
      */
     public LabCluster(Path dir, List<String> launcher, int workers) throws IOException {
         this.dir = dir.toAbsolutePath().normalize();
@@ -76,9 +77,9 @@ public final class LabCluster implements AutoCloseable {
     }
 
     /**
-     * Before the first machine: the first ones are all control nodes.
+     * Makes the first {@code nodes} machines control nodes. Call before adding a machine.
      *
-     * @param common their database, and a folder within {@link Lab#own}
+     * @param common their shared database, and a folder within {@link Lab#own}
      */
     public synchronized void share(JobStorage common, int nodes) {
         jobs = common;
@@ -90,7 +91,7 @@ public final class LabCluster implements AutoCloseable {
         return add(workers);
     }
 
-    /** The same with another number of workers. */
+    /** Adds a machine with the given number of workers and starts its node. */
     public synchronized int add(int slots) throws IOException {
         int machine = lab.add();
         workersOf.put(machine, slots);
@@ -126,12 +127,12 @@ public final class LabCluster implements AutoCloseable {
         return dir.resolve("certificates").resolve(name(machine) + JoinBundle.ENDING);
     }
 
-    /** What a machine's node says. */
+    /** Returns the log file of a machine's node. */
     public Path log(int machine) {
         return dir.resolve(name(machine) + ".log");
     }
 
-    /** Starts the node of a machine that was killed; what it had on its disk is there again. */
+    /** Starts or restarts a machine's node, keeping the contents of its disk. */
     public synchronized void start(int machine) throws IOException {
         ChildProcess before = nodes.get(machine);
         if (before != null && before.isAlive()) {
@@ -179,7 +180,7 @@ public final class LabCluster implements AutoCloseable {
         List<String> command = new ArrayList<>(launcher);
         command.addAll(List.of(arguments));
         ProcessBuilder process = new ProcessBuilder(command);
-        // a node makes its token that of its machine's user
+        // A node stores its token in the user's config folder, so each machine needs its own.
         process.environment()
                 .put("XDG_CONFIG_HOME", lab.folder(machine).resolve("config").toString());
         process.environment()
@@ -189,12 +190,12 @@ public final class LabCluster implements AutoCloseable {
                 .redirectOutput(ProcessBuilder.Redirect.appendTo(log(machine).toFile())));
     }
 
-    /** The administrator's token; there once the first node serves. */
+    /** Returns the admin token file, which exists once the first node is serving. */
     public Path token() {
         return state().resolve("token");
     }
 
-    /** What a machine has on its disk. */
+    /** Returns the folder that serves as a machine's disk. */
     public Path folder(int machine) {
         return lab.folder(machine);
     }
@@ -204,17 +205,17 @@ public final class LabCluster implements AutoCloseable {
         return lab.folder(1).resolve("steel-" + name(1)).resolve("state");
     }
 
-    /** Whether the first machine answers. */
+    /** Returns whether the first node's log shows that it is serving. */
     public boolean serves() throws IOException {
         return Files.exists(log(1)) && Files.readString(log(1)).contains("Token");
     }
 
-    /** Makes the dashboard of the first machine reachable from this one's loopback. */
+    /** Forwards a loopback port of the host to the first machine's dashboard. */
     public synchronized void serve(int port) throws IOException {
         serve(1, port);
     }
 
-    /** The same of any control node. */
+    /** Forwards a loopback port of the host to a control node's dashboard. */
     public synchronized void serve(int machine, int port) throws IOException {
         Path socket = lab.folder(machine).resolve(SOCKET);
         inside.put(machine, relay(machine));
@@ -226,7 +227,7 @@ public final class LabCluster implements AutoCloseable {
         return run(machine, "lab", "relay", lab.folder(machine).resolve(SOCKET).toString());
     }
 
-    /** The other end of {@link #serve}, in the machine's network; ends with its process. */
+    /** Starts the half of {@link #serve} that runs inside the machine's namespace. It runs until its process exits. */
     public static Relay relay(Path socket) throws IOException {
         Files.deleteIfExists(socket);
         ServerSocketChannel here =
@@ -234,7 +235,7 @@ public final class LabCluster implements AutoCloseable {
         return Relay.start(here, () -> SocketChannel.open(new InetSocketAddress("127.0.0.1", HTTP_PORT)));
     }
 
-    /** Ends all processes of a machine as a power cut does. */
+    /** Kills all processes of a machine, simulating a power cut. */
     public synchronized void kill(int machine) throws IOException {
         requireNode(machine);
         lab.kill(machine);
@@ -245,7 +246,7 @@ public final class LabCluster implements AutoCloseable {
         return nodes.get(machine).handle();
     }
 
-    /** The machine that coordinates a run now; while none does, the one that was started first. */
+    /** Returns the machine that coordinates a run, or else the longest-running control node. */
     public synchronized int leader() {
         List<Integer> living = controls.stream()
                 .filter(machine -> nodes.get(machine).isAlive())
@@ -253,7 +254,10 @@ public final class LabCluster implements AutoCloseable {
         return living.stream().filter(this::coordinates).findFirst().orElse(living.isEmpty() ? 1 : living.get(0));
     }
 
-    /** A coordinator has a run's ledger and events open together; who copies them opens one after the other. */
+    /**
+     * Detects a coordinator by its open files. It has a run's ledger and events open at once, while replication opens
+     * one at a time.
+     */
     private boolean coordinates(int machine) {
         Set<String> open = new HashSet<>();
         try (DirectoryStream<Path> links =
@@ -271,13 +275,13 @@ public final class LabCluster implements AutoCloseable {
         return open.containsAll(List.of("ledger.jsonl", "events.jsonl"));
     }
 
-    /** Ends all processes of a machine that can have the jobs; {@link #start} brings it back, and the way to its dashboard. */
+    /** Kills all processes of a control machine. {@link #start} restarts its node and dashboard relay. */
     public synchronized void killControl(int machine) throws IOException {
         lab.kill(machine);
         nodes.get(machine).kill();
     }
 
-    /** Deletes what a machine that was killed has on its disk. */
+    /** Empties the disk of a killed machine. */
     public synchronized void wipe(int machine) throws IOException {
         requireNode(machine);
         lab.wipe(machine);
@@ -289,13 +293,13 @@ public final class LabCluster implements AutoCloseable {
         lab.cut(machine);
     }
 
-    /** Drops what others send to a machine's node and workers beside the control link, as a firewall that lacks a rule does. */
+    /** Blocks a machine's data ports but not its control port, like a misconfigured firewall. */
     public synchronized void cutData(int machine) throws IOException {
         requireNode(machine);
         lab.block(machine, DATA_PORT, DATA_PORT + workersOf.get(machine));
     }
 
-    /** Lets a machine send and receive no faster. */
+    /** Limits a machine's bandwidth in both directions. */
     public synchronized void slow(int machine, LinkRate rate) throws IOException {
         requireNode(machine);
         lab.slow(machine, rate);

@@ -14,11 +14,11 @@ import java.nio.file.Path;
 import org.steelworks.core.io.Daemons;
 
 /**
- * Lets other processes act on a lab, through a socket in its folder. A request is one line: a word, the number of a machine, and
- * maybe a rate. Requests are served one after the other.
+ * Lets other processes control a lab through a Unix socket in its folder. A request is one line with an action, a
+ * machine number and an optional rate. Requests are served sequentially.
  */
 public final class LabControl implements AutoCloseable {
-    /** Folder of a lab that was given none. */
+    /** The default lab folder. */
     public static final String FOLDER = "steel-lab";
 
     private static final String SOCKET = "lab.sock";
@@ -41,10 +41,10 @@ public final class LabControl implements AutoCloseable {
     }
 
     /**
-     * Has the lab in {@code dir} do something.
+     * Sends a request to the lab in {@code dir}.
      *
-     * @return what it says of that, often nothing
-     * @throws IOException with its refusal, or where none runs
+     * @return the reply text, often empty
+     * @throws IOException if the lab rejects the request or is not running
      */
     public static String ask(Path dir, String request) throws IOException {
         String answer;
@@ -79,7 +79,7 @@ public final class LabControl implements AutoCloseable {
             try (SocketChannel client = asked.accept()) {
                 say(client, answer(String.valueOf(hear(client)).split(" ")));
             } catch (IOException e) {
-                // whoever asked has gone, or the lab ends
+                // The client disconnected, or the lab is shutting down.
             }
         }
     }

@@ -5,17 +5,17 @@ import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** What a network link carries, as its makers and administrators write it: {@code 10Gbit}, {@code 25 Gbit/s}, {@code 1Gbps}. */
+/** A link's bandwidth, written like {@code 10Gbit}, {@code 25 Gbit/s} or {@code 1Gbps}. */
 public record LinkRate(long bitsPerSecond) {
     private static final Pattern FORM = Pattern.compile(
             "([0-9]{1,6}(?:\\.[0-9]{1,3})?) ?([kmgt])(?:bits?(?:/s)?|bps|b/s)", Pattern.CASE_INSENSITIVE);
     private static final Map<String, Double> UNITS = Map.of("k", 1e3, "m", 1e6, "g", 1e9, "t", 1e12);
-    /** A limiter looks at the clock some hundred times a second, and lets so much pass in between. */
+    /** The rate limiter's assumed timer frequency. A burst must cover the traffic of one tick. */
     private static final long LOOKS_PER_SECOND = 100;
 
     private static final long LEAST_BURST = 64 << 10;
 
-    /** @throws IllegalArgumentException that says how it looks */
+    /** @throws IllegalArgumentException if the text is not a rate; the message shows the expected format */
     public static LinkRate of(String text) {
         Matcher form = FORM.matcher(text.strip());
         long rate = form.matches()
@@ -32,12 +32,12 @@ public record LinkRate(long bitsPerSecond) {
         return bitsPerSecond / (double) Byte.SIZE;
     }
 
-    /** Bytes that may pass at once. */
+    /** Returns the token bucket's size in bytes. */
     long burst() {
         return Math.max(LEAST_BURST, bitsPerSecond / Byte.SIZE / LOOKS_PER_SECOND);
     }
 
-    /** Without blanks, and as {@link #of} reads it. */
+    /** Formats the rate without spaces, in a form that {@link #of} parses. */
     @Override
     public String toString() {
         return bitsPerSecond >= 1e9

@@ -12,14 +12,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.steelworks.core.io.Daemons;
 
-/** Passes connections on to another socket: a file leads from one network into another where no address does. */
+/**
+ * Forwards connections to another socket. With a Unix socket, this connects network namespaces that have no route
+ * between them.
+ */
 public final class Relay implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Relay.class);
     private static final int BUFFER_BYTES = 64 << 10;
     /** Further connections wait in the kernel's queue. */
     private static final int MOST = 200;
 
-    /** Where connections go. */
+    /** Opens the upstream connection. */
     @FunctionalInterface
     public interface Target {
         SocketChannel connect() throws IOException;
@@ -35,7 +38,7 @@ public final class Relay implements AutoCloseable {
         this.to = to;
     }
 
-    /** Begins; ends with {@link #close}. */
+    /** Starts forwarding until {@link #close}. */
     public static Relay start(ServerSocketChannel from, Target to) {
         Relay relay = new Relay(from, to);
         relay.threads.execute(relay::accept);
@@ -64,7 +67,7 @@ public final class Relay implements AutoCloseable {
             threads.execute(() -> pass(server, client));
             pass(client, server);
         } catch (IOException e) {
-            // whoever asked sees a closed connection, as of a server that is not up
+            // The client sees a closed connection, as if the server were down.
         } finally {
             free.release();
         }
@@ -81,7 +84,7 @@ public final class Relay implements AutoCloseable {
                 buffer.clear();
             }
         } catch (IOException e) {
-            // one side has gone; so does the other
+            // One side disconnected. Both are closed below.
         } finally {
             close(in);
             close(out);
@@ -92,7 +95,7 @@ public final class Relay implements AutoCloseable {
         try {
             channel.close();
         } catch (IOException e) {
-            // it is gone
+            // The channel is unusable anyway.
         }
     }
 

@@ -1,2 +1,2 @@
-/** Machines that share nothing but a network, made of namespaces of this one. */
+/** Emulates a multi-machine cluster on one host with Linux namespaces. */
 package org.steelworks.ops.lab;

@@ -17,7 +17,7 @@ import org.steelworks.gpu.generate.WritingListener;
 import org.steelworks.text.chat.CallFormat;
 import org.steelworks.text.tokens.Tokenizer;
 
-/** All texts that one request asks for, from the moment they are wanted. */
+/** Starts and tracks the generation of all choices of one request. */
 final class Answer {
     private final ServedModel model;
     private final GenerationRequest order;
@@ -27,10 +27,10 @@ final class Answer {
     private volatile boolean ended;
 
     /**
-     * An answer that is still to {@linkplain #begin begin}.
+     * Prepares generation, which starts with {@link #begin}.
      *
-     * @param stops tokens that end a text
-     * @param gone whether nobody waits for it any more
+     * @param stops the stop token ids
+     * @param gone whether the client has disconnected
      */
     Answer(ServedModel model, GenerationRequest order, Set<Integer> stops, BooleanSupplier gone) {
         this.model = model;
@@ -40,9 +40,9 @@ final class Answer {
     }
 
     /**
-     * Begins to write. The reader is called on another thread, maybe before this returns.
+     * Starts generating. The reader is called on another thread, possibly before this method returns.
      *
-     * @throws ApiError when too many ask already
+     * @throws ApiError if the generator's queue is full
      */
     void begin(Choice.Reader reader) {
         long seed = order.wishes().seed().orElseGet(() -> ThreadLocalRandom.current()
@@ -70,7 +70,7 @@ final class Answer {
         }
     }
 
-    /** The prompt decides whether a space before the first word is part of the text. */
+    /** Creates the incremental decoder. Whether it keeps a space before the first word depends on the prompt. */
     private TokenText textAfter(int[] prompt) {
         Tokenizer words = model.tokenizer();
         if (order.chat()) {
@@ -111,17 +111,17 @@ final class Answer {
         }
     }
 
-    /** Ends what is still written. */
+    /** Cancels all choices that are still generating. */
     void end() {
         ended = true;
     }
 
-    /** Tokens written. */
+    /** Returns the number of generated tokens over all choices. */
     int tokens() {
         return choices.stream().mapToInt(Choice::tokens).sum();
     }
 
-    /** The field {@code usage} of an answer. */
+    /** Adds the {@code usage} field to a response. */
     void usage(ObjectNode into) {
         int prompt = order.promptTokens();
         int written = tokens();
@@ -131,7 +131,7 @@ final class Answer {
                 .put("total_tokens", prompt + written);
     }
 
-    /** Puts the scored prompt in front of what is written. */
+    /** Emits the prompt and its logprobs before the generated tokens. */
     private record Echoing(Choice choice, int[] prompt) implements WritingListener {
         @Override
         public void onPrompt(List<TopLogProbs> scores) {

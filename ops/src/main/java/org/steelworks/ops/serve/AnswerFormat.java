@@ -4,50 +4,50 @@ import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.util.List;
 
-/** The JSON of one kind of answer. */
+/** Builds an endpoint's JSON responses and streaming events. */
 interface AnswerFormat {
     /**
-     * One whole answer.
+     * A finished choice.
      *
-     * @param reasoning empty unless it is returned separately
-     * @param tokens empty where nobody asked for probabilities
+     * @param reasoning empty unless reasoning is returned separately
+     * @param tokens empty unless logprobs were requested
      */
     record Text(String text, String reasoning, List<WrittenToken> tokens, List<Call> calls, String reason) {}
 
     /**
-     * A tool call of an answer.
+     * A generated tool call.
      *
-     * @param index among the calls of that answer
-     * @param arguments the text of a JSON object
+     * @param index its position among the choice's calls
+     * @param arguments a JSON object as text
      */
     record Call(int index, String id, String name, String arguments) {}
 
-    /** The event with which a stream's answer begins, or null where it begins with its text. */
+    /** Returns the event that opens a streamed choice, or null if the format has none. */
     ObjectNode opening(int choice);
 
-    /** An event with more of an answer. */
+    /** Returns an event with a text delta. */
     ObjectNode piece(int choice, String text, List<WrittenToken> tokens);
 
-    /** An event with more of the reasoning. */
+    /** Returns an event with a reasoning delta. */
     default ObjectNode reasoning(int choice, String text) {
         throw new IllegalStateException("only a chat has reasoning");
     }
 
-    /** An event with a whole tool call. */
+    /** Returns an event with a complete tool call. */
     default ObjectNode call(int choice, Call call) {
         throw new IllegalStateException("only a chat has tool calls");
     }
 
-    /** An event that says why an answer ended. */
+    /** Returns the event with a choice's {@code finish_reason}. */
     ObjectNode end(int choice, String reason);
 
-    /** An event without answers, for their number of tokens. */
+    /** Returns an event without choices, as used for token usage. */
     ObjectNode empty();
 
-    /** All answers at once. */
+    /** Returns the non-streaming response with all choices. */
     ObjectNode whole(List<Text> texts);
 
-    /** The fields that every response has, and no choices yet. */
+    /** Returns the fields common to all responses, with an empty list of choices. */
     static ObjectNode envelope(String id, String object, long created, String model) {
         ObjectNode body = JsonNodeFactory.instance.objectNode().put("id", id).put("object", object);
         return body.put("created", created).put("model", model).set("choices", body.arrayNode());

@@ -3,7 +3,7 @@ package org.steelworks.ops.serve;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 
-/** A request that gets no answer, in the form that clients of OpenAI's API read. */
+/** A failed request, rendered in the error format of OpenAI's API. */
 final class ApiError extends RuntimeException {
     private static final String INVALID = "invalid_request_error";
     private static final String SERVER = "server_error";
@@ -14,10 +14,8 @@ final class ApiError extends RuntimeException {
     private final String code;
 
     /**
-     * An error.
-     *
-     * @param param field of the request that is wrong, or null
-     * @param code for programs, or null
+     * @param param the offending request field, or null
+     * @param code a machine-readable error code, or null
      */
     private ApiError(int status, String type, String param, String code, String message) {
         super(message, null, false, false);
@@ -27,12 +25,12 @@ final class ApiError extends RuntimeException {
         this.code = code;
     }
 
-    /** A field has a value that cannot be. */
+    /** A field has an invalid value. */
     static ApiError invalid(String param, String message) {
         return new ApiError(400, INVALID, param, null, message);
     }
 
-    /** A field that this server does not know what to do with. */
+    /** A field or value is not supported by this server. */
     static ApiError unsupported(String param, String message) {
         return new ApiError(400, INVALID, param, "unsupported_parameter", message);
     }
@@ -61,12 +59,12 @@ final class ApiError extends RuntimeException {
         return new ApiError(413, INVALID, null, "request_too_large", message);
     }
 
-    /** Too many ask at once. */
+    /** There are too many concurrent requests. */
     static ApiError busy(String message) {
         return new ApiError(429, "requests", null, "rate_limit_exceeded", message);
     }
 
-    /** It will be possible in a moment. */
+    /** The server is temporarily unable to handle the request. */
     static ApiError notYet(String message) {
         return new ApiError(503, SERVER, null, "not_ready", message);
     }

@@ -2,9 +2,9 @@ package org.steelworks.ops.serve;
 
 import org.steelworks.eval.inference.ModelSize;
 
-/** How much memory the KV caches of a served model get, and the context length that follows. Pure. */
+/** Computes a served model's KV cache budget and the resulting context length. */
 final class CacheRule {
-    /** A model that has no room for this many positions is not served. */
+    /** A model is not served if this many positions do not fit in memory. */
     static final int MIN_CONTEXT = 1024;
 
     /** A shortened context is a multiple of this. */
@@ -13,10 +13,11 @@ final class CacheRule {
     private CacheRule() {}
 
     /**
-     * Bytes for the sequences in work; the prefix cache gets half as much again. That is twice as many full sequences as there
-     * are slots, up to a quarter of the memory, and at least one. Where not even one fits beside the weights, it is what is left.
+     * Returns the KV cache bytes for active sequences. The prefix cache gets an additional 50%. The target is two
+     * full-length sequences per slot, capped at a quarter of the memory but at least one sequence. If the weights leave
+     * less than that, the remaining memory is used.
      *
-     * @param memory bytes of the whole server
+     * @param memory the server's total memory in bytes
      */
     static long bytes(ModelSize size, int slots, long memory) {
         int longest = size.spec().maxPositions();
@@ -26,7 +27,7 @@ final class CacheRule {
         return Math.max(Math.min(wanted, left), size.cacheBytes(Math.min(longest, MIN_CONTEXT)));
     }
 
-    /** The longest sequence for which {@code bytes} have room. */
+    /** Returns the longest context whose KV cache fits in {@code bytes}. */
     static int context(ModelSize size, long bytes) {
         int longest = size.spec().maxPositions();
         return bytes >= size.cacheBytes(longest) ? longest : (int) (bytes / size.cacheBytes(PAGE) * PAGE);

@@ -5,7 +5,7 @@ import java.util.UUID;
 import org.steelworks.text.chat.CallFormat;
 import org.steelworks.text.chat.CallScanner;
 
-/** Takes the tool calls out of the text of one answer, on its way to the reader. */
+/** Extracts tool calls from a choice's text, and passes the calls and the remaining text to the next reader. */
 final class CallReader implements Choice.Reader, CallScanner.Listener {
     private final int number;
     private final Choice.Reader reader;
@@ -13,7 +13,7 @@ final class CallReader implements Choice.Reader, CallScanner.Listener {
     private final String reason;
     /** Whether the template writes ids. Mistral's templates do, and accept only nine letters or digits. */
     private final boolean shortIds;
-    /** Tokens whose probabilities are still to be passed on. */
+    /** Tokens whose logprobs have not been forwarded yet. */
     private List<WrittenToken> tokens = List.of();
 
     CallReader(int number, ToolOptions tools, List<CallFormat> formats, Choice.Reader reader) {

@@ -7,9 +7,9 @@ import org.steelworks.gpu.generate.TopLogProbs;
 import org.steelworks.ops.node.http.Call;
 
 /**
- * Answers of {@code /v1/chat/completions}.
+ * The response format of {@code /v1/chat/completions}.
  *
- * @param thoughts whether probabilities were asked for
+ * @param thoughts whether logprobs were requested
  * @param legacy whether a call is sent as {@code function_call}
  */
 record ChatFormat(String id, long created, String model, TokenLabels labels, boolean thoughts, boolean legacy)

@@ -86,7 +86,7 @@ final class ChatMessages {
         }
         JsonNode first = content.path(0);
         if (role.equals("tool") && !first.isTextual() && !first.has("text") && !first.has("type")) {
-            // a result that is JSON itself, as fine-tuning reads it
+            // A tool result that is itself JSON is serialised, as in fine-tuning.
             return content.toString();
         }
         if (!content.isArray()) {

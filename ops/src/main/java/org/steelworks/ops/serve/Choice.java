@@ -14,25 +14,30 @@ import org.steelworks.text.chat.Reasoning;
 import org.steelworks.text.chat.ReasoningScanner;
 import org.steelworks.text.tokens.Tokenizer;
 
-/** One answer while it is written: from tokens to text, up to its end. Used by one thread at a time. */
+/**
+ * Turns the generated tokens of one choice into text deltas, handling stop strings, reasoning and logprobs. Used by one
+ * thread at a time.
+ */
 final class Choice implements WritingListener {
-    /** Who gets the answer. */
+    /** Receives the output of choices as it is generated. */
     interface Reader {
-        /** The answer grows; {@code tokens} are those that begin in what was given so far. */
+        /**
+         * Receives a text delta. {@code tokens} are the unreported tokens that start within the text emitted so far.
+         */
         void grow(int choice, String text, List<WrittenToken> tokens);
 
-        /** The answer grows by reasoning that stays in its text. */
+        /** Receives a reasoning delta that stays in the content. */
         default void inlineReasoning(int choice, String text, List<WrittenToken> tokens) {
             grow(choice, text, tokens);
         }
 
-        /** The reasoning grows, and is not part of the answer's text. */
+        /** Receives a reasoning delta that is returned separately from the content. */
         void reasoning(int choice, String text);
 
-        /** The answer calls a function. */
+        /** Receives a tool call. */
         void call(int choice, AnswerFormat.Call call);
 
-        /** False ends the answer. */
+        /** Returns false to stop generation. */
         default boolean wantsMore() {
             return true;
         }
@@ -56,7 +61,7 @@ final class Choice implements WritingListener {
 
     private final boolean separate;
     private final List<WrittenToken> waiting = new ArrayList<>();
-    /** Code points of the text so far, and of what was given of it. */
+    /** The number of code points decoded so far, including those not yet emitted. */
     private int length;
 
     private int given;
@@ -65,12 +70,10 @@ final class Choice implements WritingListener {
     private int pendingReasoning;
 
     /**
-     * An answer that begins.
-     *
-     * @param text decodes its tokens
-     * @param stopIds tokens that end it and have no text
+     * @param text the incremental decoder
+     * @param stopIds tokens that end the choice and produce no text
      * @param tagIds special tokens that keep their text, because they mark tool calls or reasoning
-     * @param thoughts whether the reader wants to know of single tokens
+     * @param thoughts whether to report per-token logprobs
      * @param options empty if reasoning is treated like any other text
      */
     Choice(
@@ -97,9 +100,9 @@ final class Choice implements WritingListener {
     }
 
     /**
-     * Begins the answer with its prompt.
+     * Emits the prompt at the start of the choice.
      *
-     * @param scores of each token but the first; empty where nobody asked
+     * @param scores the logprobs of every prompt token but the first, or empty if they were not requested
      */
     void echo(int[] prompt, List<TopLogProbs> scores) {
         TokenText spelled = new TokenText(tokenizer, false);
@@ -224,7 +227,7 @@ final class Choice implements WritingListener {
         reader.fail(cause);
     }
 
-    /** Tokens written, the one that ended it included. */
+    /** Returns the number of generated tokens, including a final stop token. */
     int tokens() {
         return tokens;
     }

@@ -4,7 +4,7 @@ import java.util.Locale;
 import org.apache.pekko.http.javadsl.model.HttpProtocols;
 import org.apache.pekko.http.javadsl.model.HttpRequest;
 
-/** Whoever is at the other end of a connection. */
+/** Tracks whether the client of a connection has disconnected. */
 final class Client {
     private volatile boolean gone;
     private volatile boolean endsWithBody;

@@ -7,13 +7,13 @@ import java.util.List;
 import org.steelworks.gpu.generate.TopLogProbs;
 
 /**
- * Answers of {@code /v1/completions}.
+ * The response format of {@code /v1/completions}.
  *
- * @param thoughts whether probabilities were asked for
+ * @param thoughts whether logprobs were requested
  */
 record CompletionFormat(String id, long created, String model, TokenLabels labels, boolean thoughts)
         implements AnswerFormat {
-    /** JSON has no infinity. */
+    /** The floor for logprobs, because JSON cannot represent negative infinity. */
     static final double LEAST = -9999;
 
     @Override
@@ -80,7 +80,10 @@ record CompletionFormat(String id, long created, String model, TokenLabels label
         }
     }
 
-    /** By name, the most likely first; the token itself is always among them. Tokens of one name keep names of their own. */
+    /**
+     * Returns the top logprobs keyed by token text, most likely first. Always includes the chosen token. A token whose
+     * text is already taken is keyed as {@code token_id:N}.
+     */
     private ObjectNode others(int id, TopLogProbs thought) {
         ObjectNode named = JsonNodeFactory.instance.objectNode();
         boolean listed = false;

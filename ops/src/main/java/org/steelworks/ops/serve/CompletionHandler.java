@@ -22,27 +22,30 @@ import org.apache.pekko.util.ByteString;
 import org.steelworks.ops.node.http.Answers;
 
 /**
- * Has a model write, and sends what it writes: at once, or while it is written.
+ * Runs a completion request and returns the result as one JSON response or as server-sent events.
  *
- * @param open counts answers in work
+ * @param open counts the requests in progress
  */
 record CompletionHandler(Materializer materializer, ServeMetrics metrics, OpenAnswers open) {
     private static final ContentType EVENTS = MediaTypes.TEXT_EVENT_STREAM.toContentType();
     private static final ByteString STILL_HERE = ByteString.fromString(": still here\n\n");
     private static final Duration HEARTBEAT = Duration.ofSeconds(15);
-    /** Events of a choice besides one per token: its opening, its end, the end of reasoning, held text, and those for all. */
+    /**
+     * Extra queue capacity per choice for events other than tokens: opening, end, end of reasoning, held-back text and
+     * request-level events.
+     */
     private static final int MORE_EVENTS = 12;
 
     private static final int MOST_EVENTS = 1 << 24;
 
     /**
-     * What is to be written.
+     * A parsed request and its response format.
      *
-     * @param stops tokens that end a text
+     * @param stops the stop token ids
      */
     record Job(GenerationRequest order, Set<Integer> stops, AnswerFormat format) {}
 
-    /** Writes one answer and gives the model back. */
+    /** Generates the response, and releases the model lease when it completes or fails. */
     CompletionStage<HttpResponse> write(ModelRegistry.Lease lease, Client client, Function<ServedModel, Job> wanted) {
         open.begin();
         AtomicBoolean over = new AtomicBoolean();
@@ -94,7 +97,7 @@ record CompletionHandler(Materializer materializer, ServeMetrics metrics, OpenAn
                 queue.first(),
                 job.order.wishes().usage() ? answer::usage : null,
                 () -> {
-                    // whoever has gone before the first event never ends the stream below
+                    // If the client disconnects before the first event, the termination callback below never runs.
                     if (client.gone()) {
                         ended.run();
                     }
@@ -111,7 +114,7 @@ record CompletionHandler(Materializer materializer, ServeMetrics metrics, OpenAn
                 .keepAlive(HEARTBEAT, () -> STILL_HERE)
                 .watchTermination((nothing, done) -> {
                     done.whenComplete((finished, failure) -> {
-                        // also when the reader has gone: then nobody needs the rest
+                        // This also runs when the client disconnects, and cancels the remaining generation.
                         answer.end();
                         timing.tell(metrics, job.order.promptTokens(), answer.tokens());
                         ended.run();

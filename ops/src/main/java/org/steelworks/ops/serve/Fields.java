@@ -14,7 +14,10 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.IntStream;
 
-/** The fields of a request's JSON. A field that is null counts as absent; one that nobody asked for is refused by name. */
+/**
+ * Typed, validated access to a request's JSON fields. A null field counts as absent. Reads are tracked, so that
+ * {@link #refuseOthers} can reject unknown fields by name.
+ */
 final class Fields {
     private static final int DEEPEST = 64;
     private static final Set<String> EMPTY = Set.of("{}", "false", "\"none\"", "\"auto\"", "\"text\"");
@@ -55,9 +58,9 @@ final class Fields {
     }
 
     /**
-     * The fields of an object inside.
+     * Wraps a nested object.
      *
-     * @param name where it stands, such as {@code messages[2]}
+     * @param name its path in the request, such as {@code messages[2]}
      */
     static Fields inside(JsonNode node, String name) {
         if (!node.isObject()) {
@@ -66,7 +69,7 @@ final class Fields {
         return new Fields(node, name + ".");
     }
 
-    /** The JSON that a string holds; empty if it holds none. */
+    /** Parses a string as JSON. Returns empty if it is invalid. */
     static Optional<JsonNode> parse(String text) {
         try {
             return Optional.of(JSON.readTree(text));
@@ -80,7 +83,10 @@ final class Fields {
         return inside(node(name).orElseThrow(() -> ApiError.invalid(at(name), at(name) + " is missing")), at(name));
     }
 
-    /** The objects of a list; none if the list is absent or asks for nothing. */
+    /**
+     * Returns the objects of a list. The result is empty if the field is absent or a placeholder such as
+     * {@code "none"}.
+     */
     List<Fields> objects(String name) {
         JsonNode list = node(name)
                 .filter(given -> given.isArray() || !EMPTY.contains(given.toString()))
@@ -105,12 +111,12 @@ final class Fields {
         return object;
     }
 
-    /** Where a field stands in the request. */
+    /** Returns a field's full path in the request. */
     String at(String name) {
         return place + name;
     }
 
-    /** The field as it is; empty where it is absent or null. */
+    /** Returns a field's raw value, or empty if it is absent or null. */
     Optional<JsonNode> node(String name) {
         known.add(name);
         return Optional.ofNullable(object.get(name)).filter(node -> !node.isNull());
@@ -166,13 +172,13 @@ final class Fields {
         return value == StrictMath.rint(value) ? Long.toString((long) value) : Double.toString(value);
     }
 
-    /** Marks fields that may be there and change nothing. */
+    /** Marks fields as accepted but unused. */
     Fields ignore(String... names) {
         known.addAll(Set.of(names));
         return this;
     }
 
-    /** Refuses a field that changes what is asked for, unless it has the value that asks for nothing. */
+    /** Rejects an unsupported field unless its value is one of {@code harmless}. */
     Fields refuse(String name, String why, Set<String> harmless) {
         Optional<JsonNode> node = node(name);
         if (node.isPresent()
@@ -185,7 +191,7 @@ final class Fields {
         return this;
     }
 
-    /** Refuses every field that was not asked for so far. */
+    /** Rejects any non-null field that has not been read or ignored. */
     void refuseOthers() {
         for (Iterator<String> names = object.fieldNames(); names.hasNext(); ) {
             String name = names.next();
@@ -196,7 +202,7 @@ final class Fields {
         }
     }
 
-    /** A short word for a value of the wrong kind. */
+    /** Describes a value briefly for an error message. */
     static String kind(JsonNode node) {
         return switch (node.getNodeType()) {
             case ARRAY -> "a list";

@@ -5,14 +5,14 @@ import java.util.Optional;
 import org.steelworks.text.grammar.Automaton;
 
 /**
- * What a request asks for, with prompts as tokens.
+ * A validated request with tokenized prompts.
  *
- * @param wishes how to write
- * @param alternatives how many other tokens are told with each one; negative: no probabilities
- * @param echo whether the prompt comes first in the answer
- * @param mostTokens of each answer, by prompt
- * @param chat whether an answer is a message of its own, and not the continuation of its prompt
- * @param grammars each answer must match all of them
+ * @param wishes the sampling and streaming options
+ * @param alternatives the number of top logprobs per token, or negative for no logprobs
+ * @param echo whether the output starts with the prompt
+ * @param mostTokens the maximum number of new tokens, per prompt
+ * @param chat whether the output is a new message instead of a continuation of the prompt
+ * @param grammars the grammars that every choice must match
  * @param reasoning empty if reasoning is treated like any other text
  */
 record GenerationRequest(
@@ -25,7 +25,7 @@ record GenerationRequest(
         ToolOptions tools,
         List<Automaton> grammars,
         Optional<ReasoningOptions> reasoning) {
-    /** Answers in all; those to one prompt stand side by side. */
+    /** Returns the total number of choices. The choices of one prompt have consecutive indices. */
     int answers() {
         return prompts.size() * wishes.choices();
     }

@@ -7,7 +7,10 @@ import java.util.Set;
 import org.steelworks.gpu.generate.TokenFilter;
 import org.steelworks.text.grammar.Automaton;
 
-/** Keeps one answer within all of its grammars. An end token is allowed only where each of them may end. */
+/**
+ * Constrains a choice to tokens that all its grammars allow. A stop token is allowed only when every grammar is in an
+ * accepting state.
+ */
 final class GrammarFilter implements TokenFilter {
     private final List<Automaton> automata;
     private final ServedModel model;

@@ -27,26 +27,26 @@ import org.steelworks.gpu.plan.GpuBudget;
 import org.steelworks.gpu.tensor.GpuProbe;
 
 /**
- * The models that a server has by name. Each is loaded when first asked for; where the memory for all is used up, the one that
- * nobody has used for longest makes room. A base model counts once, however many adapters use it. Safe for any thread.
+ * Holds a server's models by name and loads each on first use. If memory runs out, the least recently used idle model
+ * is evicted. A base model counts once, however many adapters share it. Thread-safe.
  */
 final class ModelRegistry implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ModelRegistry.class);
 
     /**
-     * A model's place.
+     * A model's name and location.
      *
-     * @param tokenizer null for the one that lies with the model
-     * @param base replaces the base model of an adapter, or null
+     * @param tokenizer the tokenizer folder, or null for the model's own
+     * @param base overrides an adapter's base model, or null
      */
     record Place(String name, Path path, Path tokenizer, Path base) {}
 
     /**
-     * How models are used.
+     * The resource limits for serving.
      *
-     * @param memory bytes for all weights and texts
-     * @param slots texts that a model computes at once
-     * @param waiting requests that may wait for each
+     * @param memory the bytes available for all weights and KV caches
+     * @param slots the maximum number of concurrent sequences per model
+     * @param waiting the maximum number of queued requests per model
      */
     record Settings(ModelDevice device, long memory, int slots, int waiting) {}
 
@@ -54,13 +54,13 @@ final class ModelRegistry implements AutoCloseable {
         private final Place place;
         private CompletableFuture<ServedModel> model;
         private ServedModel loaded;
-        /** Without what it shares with other models. */
+        /** The model's memory, excluding weights shared with other models. */
         private long bytes;
 
         private ModelSize.Shared shared;
         private int users;
         private long lastUse;
-        /** The newest checkpoint when it was loaded; the loader's alone. */
+        /** The newest checkpoint step at load time. Accessed only on the loader thread. */
         private long step;
 
         private Shelf(Place place) {
@@ -100,7 +100,7 @@ final class ModelRegistry implements AutoCloseable {
 
     private final Map<String, Shelf> shelves = new LinkedHashMap<>();
     private final Settings settings;
-    /** The GPU as it was before the first model; empty on a CPU. */
+    /** The GPU's memory before any model was loaded, or empty on a CPU. */
     private final Optional<GpuBudget> gpu;
     /** Bytes for all models on their device. */
     private final long memory;
@@ -109,7 +109,7 @@ final class ModelRegistry implements AutoCloseable {
             Executors.newSingleThreadExecutor(task -> new Thread(task, "steel-model-loader"));
     private long uses;
 
-    /** @param places with names of their own, the first is the one meant where nobody says which */
+    /** @param places the models, with unique names; the first is the default */
     ModelRegistry(List<Place> places, Settings settings) {
         places.forEach(place -> shelves.put(place.name, new Shelf(place)));
         this.settings = settings;
@@ -117,20 +117,20 @@ final class ModelRegistry implements AutoCloseable {
         this.memory = Math.min(settings.memory, gpu.map(GpuBudget::usableBytes).orElse(Long.MAX_VALUE));
     }
 
-    /** All names, the first one first. */
+    /** Returns all model names, starting with the default. */
     synchronized List<String> names() {
         return List.copyOf(shelves.keySet());
     }
 
-    /** A model if it is loaded, without keeping it so. */
+    /** Returns a model if it is loaded, without taking a lease. */
     synchronized Optional<ServedModel> loaded(String name) {
         return Optional.ofNullable(shelves.get(name)).map(shelf -> shelf.loaded);
     }
 
     /**
-     * A model to work with, loaded if need be.
+     * Leases a model, loading it if necessary.
      *
-     * @param name null for the first
+     * @param name the model's name, or null for the default
      */
     CompletionStage<Lease> lease(String name) {
         Shelf shelf;
@@ -161,7 +161,7 @@ final class ModelRegistry implements AutoCloseable {
         });
     }
 
-    /** The model of a run that still trains is loaded anew once it has a newer checkpoint and nobody uses the old one. */
+    /** Reloads an idle model if its run has published a newer checkpoint. */
     private ServedModel newest(Shelf shelf) {
         ServedModel old = shelf.loaded;
         if (old == null) {
@@ -228,7 +228,10 @@ final class ModelRegistry implements AutoCloseable {
         return memory < settings.memory;
     }
 
-    /** What a model takes besides shared weights. One that cannot run on the GPU is refused before it displaces others. */
+    /**
+     * Returns a model's memory need, excluding shared weights. Rejects a model that cannot run on the GPU before it
+     * evicts others.
+     */
     private long ownBytes(String name, ModelSize size) {
         gpu.flatMap(card -> GpuRoom.refusal(name, size, card, settings.slots, CacheRule.MIN_CONTEXT))
                 .ifPresent(why -> {
@@ -288,7 +291,7 @@ final class ModelRegistry implements AutoCloseable {
         return (bytes + (1 << 20) - 1) >> 20;
     }
 
-    /** Ends all answers and frees all models. */
+    /** Stops all generation and frees all models. */
     @Override
     public void close() {
         loader.shutdown();

@@ -6,8 +6,8 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * Fields of other servers that clients send by default. Each is accepted with the values that ask for what this server does
- * anyway, and refused by name with any other.
+ * Handles fields of other servers' APIs that clients send by default. Each is accepted if its value matches this
+ * server's behaviour, and rejected by name otherwise.
  */
 final class NeutralFields {
     /** These never change an answer, or only together with a field that is refused. */

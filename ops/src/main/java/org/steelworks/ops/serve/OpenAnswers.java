@@ -3,7 +3,7 @@ package org.steelworks.ops.serve;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 
-/** Counts the answers in work. Thread-safe. */
+/** Counts the completion requests in progress. Thread-safe. */
 final class OpenAnswers {
     private int open;
 
@@ -20,7 +20,7 @@ final class OpenAnswers {
         notifyAll();
     }
 
-    /** Waits until there are none, so long at most. */
+    /** Waits until no request is in progress or the timeout expires. */
     synchronized void awaitNone(Duration most) throws InterruptedException {
         long end = System.nanoTime() + most.toNanos();
         for (long left = most.toNanos(); open > 0 && left > 0; left = end - System.nanoTime()) {

@@ -13,7 +13,7 @@ import org.apache.pekko.http.javadsl.model.MediaTypes;
 import org.apache.pekko.http.javadsl.model.headers.RawHeader;
 import org.steelworks.ops.node.http.Answers;
 
-/** The chat page's files. A browser takes nothing from elsewhere for them. */
+/** Serves the chat page's static files, with a content security policy that blocks other origins. */
 final class PageFiles {
     private static final String POLICY =
             "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:;"
@@ -27,7 +27,7 @@ final class PageFiles {
 
     private PageFiles() {}
 
-    /** The file at a path of the server, if the page has one there. */
+    /** Returns the static file for a URL path, if there is one. */
     static Optional<HttpResponse> at(String path) {
         String name = path.equals("/") ? "index.html" : path.substring(1);
         if (!name.matches("[a-z][a-z0-9-]*\\.[a-z]+")) {

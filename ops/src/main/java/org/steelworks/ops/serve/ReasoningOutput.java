@@ -1,8 +1,8 @@
 package org.steelworks.ops.serve;
 
-/** Where a response has the model's reasoning. */
+/** The response field that carries the model's reasoning. */
 public enum ReasoningOutput {
-    /** In {@code content}, as the model wrote it. */
+    /** In {@code content}, as generated. */
     INLINE,
     /** In {@code reasoning_content}. */
     SEPARATE

@@ -12,7 +12,7 @@ import org.apache.pekko.http.javadsl.model.HttpHeader;
 import org.apache.pekko.http.javadsl.model.HttpRequest;
 import org.steelworks.core.digest.Sha256;
 
-/** Lets requests in: those with the key, if there is one, and none that a foreign page makes a browser send. */
+/** Checks the API key, if one is configured, and rejects cross-origin browser requests. */
 final class RequestAuth {
     private static final String BEARER = "bearer ";
     private static final Set<String> LOOPBACK = Set.of("localhost", "127.0.0.1", "[::1]", "::1");
@@ -22,11 +22,9 @@ final class RequestAuth {
     private final Set<String> hosts = new HashSet<>(LOOPBACK);
 
     /**
-     * A gate.
-     *
-     * @param key that clients have to show, if any
-     * @param loopback whether the server can be reached from its own machine alone
-     * @param allowedHosts further names by which such a server is reached
+     * @param key the API key that clients must send, if any
+     * @param loopback whether the server listens only on a loopback address
+     * @param allowedHosts additional host names that a loopback server accepts
      */
     RequestAuth(Optional<String> key, boolean loopback, List<String> allowedHosts) {
         allowedHosts.forEach(name -> hosts.add(name.toLowerCase(Locale.ROOT)));
@@ -34,7 +32,7 @@ final class RequestAuth {
         this.loopback = loopback;
     }
 
-    /** A foreign page can neither ask directly nor by a name of its own that leads here. */
+    /** Checks the Origin header against cross-site requests, and the Host header against DNS rebinding. */
     void checkOrigin(HttpRequest request) {
         String host = header(request, "Host").orElse("");
         String name = host.replaceFirst(":[0-9]+$", "");
@@ -73,7 +71,7 @@ final class RequestAuth {
         return request.getHeader(name).map(HttpHeader::value);
     }
 
-    /** Digests are compared in the same time wherever they differ, and have one length. */
+    /** Keys are compared as fixed-length digests, so that the comparison takes constant time. */
     private static byte[] digest(String text) {
         return Sha256.digest().digest(text.getBytes(StandardCharsets.UTF_8));
     }

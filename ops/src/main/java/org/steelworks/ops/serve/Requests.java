@@ -13,14 +13,16 @@ import org.steelworks.text.chat.ChatRequest;
 import org.steelworks.text.grammar.Automaton;
 import org.steelworks.text.grammar.Grammar;
 
-/** Reads what clients ask for. Whatever is wrong with it is named, before anything is written. */
+/**
+ * Parses and validates completion requests. Errors name the offending field and are raised before generation starts.
+ */
 final class Requests {
     private static final int MOST_ALTERNATIVES = 20;
     private static final int MOST_PROMPTS = 1024;
 
     private Requests() {}
 
-    /** The body of {@code /v1/completions}. */
+    /** Parses the body of {@code /v1/completions}. */
     static GenerationRequest completion(Fields fields, ServedModel model) {
         SamplingParams wishes = SamplingParams.of(fields, model.vocabulary());
         int alternatives = fields.whole("logprobs", 0, MOST_ALTERNATIVES)
@@ -45,7 +47,7 @@ final class Requests {
         return new HashSet<>(List.of("1", Integer.toString(wishes.choices())));
     }
 
-    /** The body of {@code /v1/chat/completions}. */
+    /** Parses the body of {@code /v1/chat/completions}. */
     static GenerationRequest chat(Fields fields, ServedModel model, ReasoningOutput output) {
         if (!model.noChat().isEmpty()) {
             throw ApiError.invalid(
@@ -123,7 +125,7 @@ final class Requests {
         return ids(given, model, place);
     }
 
-    /** Token ids that the model knows. */
+    /** Parses token ids and checks that they are in the model's vocabulary. */
     static int[] ids(JsonNode given, ServedModel model, String place) {
         int[] ids = new int[given.size()];
         for (int i = 0; i < ids.length; i++) {
@@ -139,7 +141,7 @@ final class Requests {
         return ids;
     }
 
-    /** The tokens of a text; special ones may be spelled in it. With {@code bos} it gets the tokenizer's BOS token. */
+    /** Tokenizes text, recognising special tokens in it. With {@code bos}, adds the tokenizer's BOS token. */
     static int[] encode(String text, boolean bos, ServedModel model, String place) {
         try {
             return bos

@@ -2,23 +2,23 @@ package org.steelworks.ops.serve;
 
 import java.util.OptionalLong;
 
-/** How many tokens may follow a prompt. */
+/** Checks that a prompt and its completion fit in the model's context. */
 final class RoomRule {
     private RoomRule() {}
 
     /**
-     * The tokens of an answer.
+     * Returns the maximum number of tokens to generate.
      *
-     * @param longest that the model reads
-     * @param wanted empty: all that there is room for
-     * @param param where the prompt stands in the request
-     * @throws ApiError where prompt and answer are longer than the model reads
+     * @param longest the model's context length
+     * @param wanted the requested limit, or empty to use the remaining context
+     * @param param the request field that holds the prompt
+     * @throws ApiError if the prompt is empty, or prompt and completion exceed the context
      */
     static int of(int prompt, int longest, OptionalLong wanted, String param) {
         if (prompt == 0) {
             throw ApiError.invalid(param, param + " is empty: give a text to continue");
         }
-        // the last token written is not read any more
+        // The last generated token is not fed back, so it needs no position.
         int room = longest - prompt + 1;
         if (prompt > longest || wanted.orElse(1) > room) {
             throw ApiError.tooLong(

@@ -13,14 +13,14 @@ import org.steelworks.eval.inference.GenerationDefaults;
 import org.steelworks.gpu.generate.Adjustments;
 
 /**
- * What requests of both kinds say about how to write.
+ * The generation options common to text and chat completions.
  *
- * @param choices answers to each prompt
- * @param mostTokens of an answer; empty: as many as the model has room for
- * @param seed of the draws; empty: another one each time
- * @param stops texts that end an answer and do not belong to it
- * @param stream whether it is sent while it is written
- * @param usage whether a stream ends with the number of tokens
+ * @param choices the number of completions per prompt
+ * @param mostTokens the maximum number of new tokens, or empty if the request sets none
+ * @param seed the sampling seed, or empty for a random one
+ * @param stops the stop strings, which are excluded from the output
+ * @param stream whether to stream the response
+ * @param usage whether a stream ends with a token usage event
  */
 record SamplingParams(
         int choices,

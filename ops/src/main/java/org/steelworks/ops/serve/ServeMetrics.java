@@ -9,7 +9,7 @@ import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.time.Duration;
 import java.util.function.IntSupplier;
 
-/** What a server does, for Prometheus. Thread-safe. */
+/** The server's Prometheus metrics. Thread-safe. */
 final class ServeMetrics {
     private final PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
     private final Timer first;
@@ -17,7 +17,7 @@ final class ServeMetrics {
     private final Counter promptTokens;
     private final Counter writtenTokens;
 
-    /** @param open requests in work */
+    /** @param open supplies the number of requests in progress */
     ServeMetrics(IntSupplier open) {
         new JvmMemoryMetrics().bindTo(registry);
         first = timer("steel.serve.first.token", "Time from a request to the first token of its answer");
@@ -52,9 +52,9 @@ final class ServeMetrics {
     }
 
     /**
-     * A request was answered.
+     * Counts a finished request.
      *
-     * @param route one of a few
+     * @param route a label from a small fixed set
      */
     void answered(String route, int status) {
         Counter.builder("steel.serve.requests")
@@ -66,10 +66,10 @@ final class ServeMetrics {
     }
 
     /**
-     * An answer is written.
+     * Records the token counts and latencies of a finished completion.
      *
-     * @param toFirst until its first token
-     * @param rest for the others
+     * @param toFirst the time to the first token
+     * @param rest the time for all later tokens
      */
     void written(int prompt, int tokens, Duration toFirst, Duration rest) {
         promptTokens.increment(prompt);

@@ -21,15 +21,15 @@ import org.steelworks.ops.node.http.Answers;
 import org.steelworks.text.tokens.ChatTemplateText;
 import org.steelworks.text.tokens.Tokenizer;
 
-/** What the server answers at each of its places, once a request is let in. */
+/** The API's routes and their handlers. Handlers run only after authentication. */
 final class ServeRoutes {
-    /** Answers one request. */
+    /** Handles one request. */
     @FunctionalInterface
     interface Handler {
         CompletionStage<HttpResponse> handle(byte[] body, Client client);
     }
 
-    /** A place. */
+    /** An endpoint's HTTP method and handler. */
     record Route(String method, Handler handler) {}
 
     /** The route of one model. */
@@ -164,7 +164,10 @@ final class ServeRoutes {
         }
     }
 
-    /** With these three, a client needs no tokenizer of its own. */
+    /**
+     * Serves {@code /tokenizer_info}. With this, {@code /tokenize} and {@code /detokenize}, a client needs no local
+     * tokenizer.
+     */
     private CompletionStage<HttpResponse> tokenizerInfo() {
         return shelf.lease(null).thenApply(lease -> {
             try (lease) {

@@ -31,22 +31,22 @@ import org.steelworks.gpu.model.ComputeCancelled;
 import org.steelworks.ops.node.http.Answers;
 import org.steelworks.ops.node.http.HttpServer;
 
-/** The HTTP side: connections, who is let in, and how failures look. */
+/** The model server's HTTP layer: connections, authentication and error responses. */
 final class ServeServer implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ServeServer.class);
     private static final long MOST_BODY = 16 << 20;
     private static final Duration BODY_TIMEOUT = Duration.ofSeconds(30);
     private static final Duration IDLE = Duration.ofMinutes(10);
     private static final Duration LAST_ANSWERS = Duration.ofSeconds(30);
-    /** In the counts: the client left before its answer. Web servers have this number for it. */
+    /** The conventional status for a client that disconnects before its response. Used only in metrics. */
     private static final int CLIENT_LEFT = 499;
 
     /**
-     * Where it is reached, and by whom.
+     * The listening address and access settings.
      *
-     * @param tls empty: plain HTTP, for a loopback address alone
-     * @param key that clients have to show
-     * @param allowedHosts further names that the {@code Host} header may have on a loopback address
+     * @param tls empty for plain HTTP, which is allowed only on loopback
+     * @param key the API key that clients must send
+     * @param allowedHosts additional {@code Host} header values accepted on a loopback address
      */
     record Address(
             String host,
@@ -76,7 +76,7 @@ final class ServeServer implements AutoCloseable {
                 shelf, new CompletionHandler(materializer, metrics, open), reasoning, Clock.systemUTC());
     }
 
-    /** Begins to listen; fails where the address is not to be had. */
+    /** Starts listening. The stage fails if the address cannot be bound. */
     static CompletionStage<ServeServer> start(
             ActorSystem<?> system, Address address, ModelRegistry shelf, ReasoningOutput reasoning) {
         ServeServer server = new ServeServer(system, address, shelf, reasoning);
@@ -94,7 +94,7 @@ final class ServeServer implements AutoCloseable {
                 });
     }
 
-    /** Such as {@code http://127.0.0.1:8000}. */
+    /** Returns the base URL, such as {@code http://127.0.0.1:8000}. */
     String url() {
         InetSocketAddress local = binding.localAddress();
         return (address.tls.isPresent() ? "https://" : "http://") + address.host + ":" + local.getPort();
@@ -113,7 +113,7 @@ final class ServeServer implements AutoCloseable {
                 materializer);
     }
 
-    /** Answers a request; never fails. */
+    /** Handles a request. Failures become error responses, so the stage never fails. */
     private CompletionStage<HttpResponse> answer(HttpRequest request, Client client) {
         String path = request.getUri().path();
         CompletionStage<HttpResponse> answer;
@@ -194,7 +194,7 @@ final class ServeServer implements AutoCloseable {
         return error.passes() ? response.addHeader(RawHeader.create("Retry-After", "2")) : response;
     }
 
-    /** Takes no more requests, gives those in work half a minute, tells the others that they end, and frees the models. */
+    /** Stops accepting requests, waits up to 30 s for active ones, cancels the rest and frees the models. */
     @Override
     public void close() {
         if (!closing.compareAndSet(false, true)) {

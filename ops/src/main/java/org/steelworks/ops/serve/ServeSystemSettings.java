@@ -7,12 +7,15 @@ import java.util.Map;
 
 /** Settings of the server's actor system, which has no remoting and no cluster, and of its HTTP side. */
 public final class ServeSystemSettings {
-    /** The next request is read while one is answered: only so is it seen that a client has gone. */
+    /** The server must keep reading while it handles a request, or it would not notice a disconnect. */
     static final int SIDE_BY_SIDE = 2;
 
     private ServeSystemSettings() {}
 
-    /** An answer may take any time. {@link IdleConnection} closes connections that are not in use. */
+    /**
+     * Returns the configuration. Timeouts are off because generation can take any time; {@link IdleConnection} closes
+     * unused connections.
+     */
     static Config config() {
         return ConfigFactory.parseMap(Map.of(
                         "pekko.actor.provider", "local",
@@ -28,9 +31,9 @@ public final class ServeSystemSettings {
     }
 
     /**
-     * The bytes of a size such as 8GiB.
+     * Parses a size such as {@code 8GiB} into bytes.
      *
-     * @throws IllegalArgumentException where it is none
+     * @throws IllegalArgumentException if it is not a valid size
      */
     public static long bytes(String size) {
         try {

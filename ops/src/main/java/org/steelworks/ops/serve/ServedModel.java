@@ -28,7 +28,7 @@ import org.steelworks.text.tokens.ChatTemplateText;
 import org.steelworks.text.tokens.InvalidTokenizer;
 import org.steelworks.text.tokens.Tokenizer;
 
-/** A loaded model that answers requests. Safe for any thread. */
+/** A loaded model with its generator, tokenizer and chat template. Thread-safe. */
 final class ServedModel implements AutoCloseable {
     private final LanguageModel model;
     private final int longest;
@@ -36,9 +36,9 @@ final class ServedModel implements AutoCloseable {
     private final GenerationDefaults defaults;
     private final TokenLabels labels;
     private final Set<Integer> stops;
-    /** Null where the model has no chat. */
+    /** Null if the model does not support chat. */
     private final ChatPrompt chat;
-    /** Why it has no chat; empty where it has one. */
+    /** Why chat is unsupported, or empty if it is supported. */
     private final String noChat;
 
     private TokenTrie trie;
@@ -65,8 +65,8 @@ final class ServedModel implements AutoCloseable {
     /**
      * Loads a model.
      *
-     * @param limits of the texts that are written with it
-     * @param room as {@link LanguageModel#load} takes it
+     * @param limits computes the generator's limits from the model's size
+     * @param room the memory reservation callback of {@link LanguageModel#load}
      */
     static ServedModel load(
             ModelChoice choice,
@@ -119,24 +119,24 @@ final class ServedModel implements AutoCloseable {
         return model.chatTemplate();
     }
 
-    /** Tokens that end a text. */
+    /** Returns the stop tokens for text completions. */
     Set<Integer> stops() {
         return stops;
     }
 
-    /** Tokens that end an answer in a chat. */
+    /** Returns the stop tokens for chat completions. */
     Set<Integer> chatStops() {
         Set<Integer> all = new HashSet<>(stops);
         chat.end().ifPresent(all::add);
         return all;
     }
 
-    /** Why it does not chat; empty where it does. */
+    /** Returns why chat is unsupported, or an empty string if it is supported. */
     String noChat() {
         return noChat;
     }
 
-    /** The prompt of an answer to a conversation. */
+    /** Applies the chat template to a conversation and returns the prompt tokens. */
     int[] prompt(ChatRequest conversation) {
         try {
             return chat.ids(conversation);
@@ -174,7 +174,7 @@ final class ServedModel implements AutoCloseable {
                 .endsWith(Reasoning.CLOSE);
     }
 
-    /** The formats in which it may write tool calls; empty if they cannot be parsed. */
+    /** Returns the model's tool-call formats, or an empty list if its calls cannot be parsed. */
     List<CallFormat> callFormats() {
         return chat.callFormats();
     }
@@ -205,7 +205,10 @@ final class ServedModel implements AutoCloseable {
         return ids.length > 0 && labels.of(ids[0]).startsWith(" ");
     }
 
-    /** The tokens of constrained answers: those that add their bytes to the text. Built on first use. */
+    /**
+     * Returns the trie for constrained decoding, built on first use. It covers only tokens that add bytes to the output
+     * text.
+     */
     synchronized TokenTrie trie() {
         if (trie == null) {
             Set<Integer> silent = new HashSet<>(tokenizer().special().byText().values());
@@ -218,7 +221,7 @@ final class ServedModel implements AutoCloseable {
         return trie;
     }
 
-    /** Tokens that it reads at once. */
+    /** Returns the served context length in tokens. */
     int longest() {
         return longest;
     }
@@ -232,9 +235,9 @@ final class ServedModel implements AutoCloseable {
         return model.spec().vocabSize();
     }
 
-    /** What it was loaded from, such as a run's checkpoint. */
+    /** Describes the model's source, such as a run's checkpoint. */
     String origin() {
-        // of a path its last part: where it lies is nobody's business
+        // Return only the last path segment, so that clients do not see server paths.
         return model.name().replaceFirst(".*/", "");
     }
 

@@ -19,17 +19,17 @@ import org.steelworks.ops.node.http.HttpSettings;
 /** A running server with its models. */
 public final class Serving implements AutoCloseable {
     /**
-     * What to serve, and to whom.
+     * The server's options.
      *
-     * @param models paths, or names with paths as {@code NAME=PATH}
-     * @param tokenizer null for the one that lies with each model
-     * @param key that clients have to show
-     * @param tls empty: plain HTTP, for this machine alone
-     * @param memory bytes for all models and texts
-     * @param slots texts that a model computes at once
-     * @param waiting texts that may wait for a model
-     * @param allowedHosts names besides localhost that the {@code Host} header may have on a loopback address
-     * @param base replaces the base model of every adapter, or null
+     * @param models paths, or named paths as {@code NAME=PATH}
+     * @param tokenizer the tokenizer folder, or null for each model's own
+     * @param key the API key that clients must send
+     * @param tls empty for plain HTTP, which is allowed only on loopback
+     * @param memory the bytes available for all weights and KV caches
+     * @param slots the maximum number of concurrent sequences per model
+     * @param waiting the maximum number of queued sequences per model
+     * @param allowedHosts {@code Host} header values besides localhost that are accepted on a loopback address
+     * @param base overrides the base model of every adapter, or null
      */
     public record Options(
             List<String> models,
@@ -45,7 +45,7 @@ public final class Serving implements AutoCloseable {
             List<String> allowedHosts,
             ReasoningOutput reasoning,
             Path base) {
-        /** Without further host names, and with inline reasoning. */
+        /** Creates options with inline reasoning, no additional hosts and no base override. */
         public Options(
                 List<String> models,
                 Path tokenizer,
@@ -85,9 +85,9 @@ public final class Serving implements AutoCloseable {
     }
 
     /**
-     * Loads the first model and begins to listen.
+     * Loads the first model and starts listening.
      *
-     * @throws IllegalArgumentException where that cannot be, with what to do
+     * @throws IllegalArgumentException if the server cannot start; the message gives the remedy
      */
     public static Serving start(Options options) {
         boolean loopback = HttpSettings.isLoopback(options.host);
@@ -125,7 +125,7 @@ public final class Serving implements AutoCloseable {
         }
     }
 
-    /** Names are the last parts of paths where none are given. */
+    /** Parses the model arguments. A name defaults to the last segment of the path. */
     static List<ModelRegistry.Place> places(List<String> models, Path tokenizer, Path base) {
         List<ModelRegistry.Place> places = new ArrayList<>();
         Set<String> names = new HashSet<>();
@@ -156,22 +156,22 @@ public final class Serving implements AutoCloseable {
         }
     }
 
-    /** Such as {@code http://127.0.0.1:8000}. */
+    /** Returns the base URL, such as {@code http://127.0.0.1:8000}. */
     public String url() {
         return server.url();
     }
 
-    /** Names of the models, the first one first. */
+    /** Returns the model names, starting with the default. */
     public List<String> names() {
         return shelf.names();
     }
 
-    /** What a user should know of the first model, a sentence each. */
+    /** Returns user-facing notes about the default model. */
     public List<String> notes() {
         return shelf.loaded(shelf.names().get(0)).map(ServedModel::notes).orElse(List.of());
     }
 
-    /** Finishes answers in work, for half a minute at most. */
+    /** Waits up to 30 s for active requests, then shuts down. */
     @Override
     public void close() {
         server.close();

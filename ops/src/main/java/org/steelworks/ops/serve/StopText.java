@@ -3,27 +3,27 @@ package org.steelworks.ops.serve;
 import java.util.List;
 
 /**
- * Ends an answer at the first of some texts. The stop text that is complete first counts, however the answer is cut into
- * pieces; of several that are complete at the same character the longest. What might begin one is held back, and no more.
+ * Finds stop strings in streamed text, independently of chunk boundaries. The stop string that ends first wins, and the
+ * longest wins a tie. Only a suffix that could begin a stop string is held back.
  */
 final class StopText {
     private final List<String> stops;
-    /** Not given yet; no stop text is complete in it. */
+    /** Text not yet emitted because it may begin a stop string. */
     private final StringBuilder held = new StringBuilder();
 
     private boolean found;
 
-    /** @param stops none of them empty */
+    /** @param stops non-empty stop strings */
     StopText(List<String> stops) {
         this.stops = List.copyOf(stops);
     }
 
-    /** Whether a stop text has come: nothing may follow. */
+    /** Returns whether a stop string was found. No more text is emitted after that. */
     boolean found() {
         return found;
     }
 
-    /** Takes the next piece of the answer and gives what is certain to belong to it. */
+    /** Consumes the next chunk and returns the text that is safe to emit. */
     String accept(String piece) {
         if (found) {
             return "";
@@ -42,12 +42,12 @@ final class StopText {
         return take(held.length() - begun());
     }
 
-    /** What was held back: the answer ended before it became a stop text. */
+    /** Flushes the held-back text when generation ends without a stop string. */
     String end() {
         return found ? "" : take(held.length());
     }
 
-    /** Length of the longest stop text that ends here, or 0. */
+    /** Returns the length of the longest stop string at the end of the buffer, or 0. */
     private int complete() {
         int longest = 0;
         for (String stop : stops) {
@@ -58,7 +58,7 @@ final class StopText {
         return longest;
     }
 
-    /** Length of the longest beginning of a stop text that ends here. */
+    /** Returns the length of the longest suffix of the buffer that is a prefix of a stop string. */
     private int begun() {
         int longest = 0;
         for (String stop : stops) {

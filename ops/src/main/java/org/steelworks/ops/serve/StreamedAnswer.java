@@ -10,7 +10,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.steelworks.gpu.model.ComputeCancelled;
 
-/** Sends an answer while it is written, as server-sent events. */
+/** Streams generated output as server-sent events. */
 final class StreamedAnswer implements Choice.Reader {
     private static final Logger LOG = LoggerFactory.getLogger(StreamedAnswer.class);
 
@@ -22,10 +22,10 @@ final class StreamedAnswer implements Choice.Reader {
     private boolean failed;
 
     /**
-     * Begins to send.
+     * Sends each choice's opening event.
      *
-     * @param usage adds the numbers of tokens to the last event; null where nobody asked for them
-     * @param over hears when nothing more is written
+     * @param usage adds token counts to a final event, or null if usage was not requested
+     * @param over called when generation has finished or failed
      */
     StreamedAnswer(
             int choices,
@@ -47,7 +47,7 @@ final class StreamedAnswer implements Choice.Reader {
     }
 
     private void send(String data) {
-        // a queue that is closed belongs to a reader who has gone
+        // The result is ignored: a closed queue means that the client has disconnected.
         events.offer(ByteString.fromArray(("data: " + data + "\n\n").getBytes(StandardCharsets.UTF_8)));
     }
 

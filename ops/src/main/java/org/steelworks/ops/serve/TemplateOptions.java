@@ -31,11 +31,11 @@ final class TemplateOptions {
     private TemplateOptions() {}
 
     /**
-     * The variables by name. One that the template does not know is refused, unless it turns something off or asks a
-     * reasoning model to think.
+     * Returns the template variables by name. A variable that the template does not use is rejected, unless it turns
+     * something off or asks a reasoning model to think.
      *
      * @param known whether the template uses a variable
-     * @param reasons whether the model has reasoning
+     * @param reasons whether the model supports reasoning
      */
     static Map<String, JsonNode> of(Fields fields, Predicate<String> known, BooleanSupplier reasons) {
         Map<String, JsonNode> options = new HashMap<>();

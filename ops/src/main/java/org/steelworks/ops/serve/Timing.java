@@ -3,7 +3,7 @@ package org.steelworks.ops.serve;
 import java.time.Duration;
 import java.util.List;
 
-/** Notes when an answer began to appear, on its way to the reader. */
+/** Wraps a reader and records the times of its first and last event, for latency metrics. */
 final class Timing implements Choice.Reader {
     private final Choice.Reader reader;
     private final long asked = System.nanoTime();
@@ -50,7 +50,7 @@ final class Timing implements Choice.Reader {
         }
     }
 
-    /** Tells how long the answer took, if there is one. */
+    /** Records the latency and token metrics, if any output was produced. */
     void tell(ServeMetrics metrics, int promptTokens, int tokens) {
         if (first != 0) {
             metrics.written(promptTokens, tokens, Duration.ofNanos(first - asked), Duration.ofNanos(last - first));

@@ -6,10 +6,10 @@ import java.nio.charset.StandardCharsets;
 import java.util.Locale;
 import org.steelworks.text.tokens.Tokenizer;
 
-/** Names of single tokens: their text, or their bytes where these are a part of a character. */
+/** Formats tokens for logprobs: as text, or as escaped bytes if the token is not valid UTF-8. */
 record TokenLabels(Tokenizer tokenizer) {
 
-    /** As {@code 中} or {@code bytes:\xe4\xb8}. */
+    /** Returns a label such as {@code 中} or {@code bytes:\xe4\xb8}. */
     String of(int id) {
         byte[] bytes = tokenizer.bytes(id);
         try {

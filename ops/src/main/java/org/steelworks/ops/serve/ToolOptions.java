@@ -10,13 +10,13 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * The tools of a chat request, and which calls its answer may have.
+ * The tools of a chat request and the calls that the model may make.
  *
- * @param definitions for the chat template; null if there are none
- * @param callable the functions that the answer may call, by name; empty if the answer is text
- * @param required whether the answer must be a call
- * @param parallel whether it may have several calls
- * @param legacy whether the request has {@code functions}, so that the answer has {@code function_call}
+ * @param definitions the tool definitions for the chat template, or null if there are none
+ * @param callable the callable functions by name; empty if the response must be text
+ * @param required whether the response must be a call
+ * @param parallel whether several calls are allowed
+ * @param legacy whether the request uses {@code functions}, so that the response uses {@code function_call}
  */
 record ToolOptions(
         JsonNode definitions, Map<String, Fields> callable, boolean required, boolean parallel, boolean legacy) {

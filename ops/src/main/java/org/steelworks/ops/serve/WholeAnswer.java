@@ -4,7 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/** Collects the texts of an answer that is sent at once. */
+/** Buffers all choices of a non-streaming response. */
 final class WholeAnswer implements Choice.Reader {
     private static final class Part {
         private final StringBuilder text = new StringBuilder();
@@ -25,7 +25,7 @@ final class WholeAnswer implements Choice.Reader {
         open = choices;
     }
 
-    /** All texts, once they are written. */
+    /** Completes when every choice has finished. */
     CompletableFuture<List<AnswerFormat.Text>> done() {
         return done;
     }

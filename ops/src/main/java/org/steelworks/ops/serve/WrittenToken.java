@@ -4,9 +4,9 @@ import java.util.Optional;
 import org.steelworks.gpu.generate.TopLogProbs;
 
 /**
- * A token of an answer.
+ * A token in a response.
  *
- * @param offset code points of the answer before it
- * @param thought what the model thought of it; empty for the first token of a prompt, before which there is nothing
+ * @param offset its position in the text, in code points
+ * @param thought its logprob and top alternatives; empty for the first token of an echoed prompt
  */
 record WrittenToken(int id, int offset, Optional<TopLogProbs> thought) {}

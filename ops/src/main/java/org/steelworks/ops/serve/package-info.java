@@ -1,2 +1,2 @@
-/** A server that writes with models, for clients of OpenAI's API and for the chat page. */
+/** The inference server, with an OpenAI-compatible API and a chat page. */
 package org.steelworks.ops.serve;

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The network between machines, seen from them. Needs root. */
+/** Tests the lab's isolation and network faults from inside its machines. Needs root. */
 class LabSystemTest {
     private static final int NOBODY_LISTENS = 9;
 
@@ -41,7 +41,7 @@ class LabSystemTest {
         return said;
     }
 
-    /** Whether the second machine answers the first, if only that nobody listens. */
+    /** Returns whether machine 1 can reach machine 2. A refused connection proves that it can. */
     private boolean reaches() throws IOException, InterruptedException {
         return on(1, "timeout 2 bash -c ': > /dev/tcp/" + lab.address(2) + "/" + NOBODY_LISTENS + "'")
                 .contains("Connection refused");

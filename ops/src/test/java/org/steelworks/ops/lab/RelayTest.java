@@ -19,7 +19,7 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Both halves as a lab has them: port here, file between the networks, port there. */
+/** Chains two relays as a lab does: from a TCP port through a Unix socket to another TCP port. */
 class RelayTest {
     private static final int BYTES = 1 << 20;
 
@@ -30,7 +30,7 @@ class RelayTest {
         return ServerSocketChannel.open().bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
     }
 
-    /** Sends back what it is sent, until the other side ends. */
+    /** Echoes its input until the client disconnects. */
     private static void echo(ServerSocket server) {
         try (Socket client = server.accept()) {
             client.getInputStream().transferTo(client.getOutputStream());

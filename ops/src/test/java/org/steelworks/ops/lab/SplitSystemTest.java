@@ -22,10 +22,10 @@ import org.steelworks.ops.admin.join.JobStorage;
 import org.steelworks.ops.admin.join.JoinBundle;
 
 /**
- * Three control nodes whose network fails: afterwards they are one cluster again, by themselves. Needs root. With
- * {@code -Dsteel.flaps=30} the link flaps for longer, and then all three are cut off.
+ * Checks that three control nodes re-form one cluster automatically after network failures. Needs root. With
+ * {@code -Dsteel.flaps=30} the link flaps for longer, and then all three nodes are isolated.
  *
- * <p>The short form, within one process, is {@code NodeTest}.
+ * <p>{@code NodeTest} is the quick, single-process variant.
  */
 @Tag("long")
 @Faults({38, 39})
@@ -65,7 +65,7 @@ class SplitSystemTest {
             List<String> command = new ArrayList<>(NodeProcess.command());
             command.addAll(List.of(
                     "include file(\"" + settings + "\")",
-                    // a machine that is gone is noticed sooner than on real ones
+                    // Detect a lost machine faster than in production.
                     "steel.cluster.heartbeat-pause = 4s",
                     "steel.cluster.stable-after = 2s"));
             nodes.add(lab.on(machine, new ProcessBuilder(command))
@@ -107,7 +107,7 @@ class SplitSystemTest {
         }
     }
 
-    /** How often the machine's node was in no cluster any more. */
+    /** Counts how often the machine's node dropped out of the cluster. */
     private long ends(int machine) throws IOException {
         return Files.readString(log(machine))
                 .lines()

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Timeout;
 import org.steelworks.ops.browser.TestBrowser;
 import org.steelworks.ops.browser.Visit;
 
-/** The chat page in a real browser, with answers that the test gives piece by piece. */
+/** Tests the chat page in a real browser against a stub server that streams scripted responses. */
 @Timeout(120)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class ChatPageTest {

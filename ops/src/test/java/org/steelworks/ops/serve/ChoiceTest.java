@@ -29,7 +29,7 @@ class ChoiceTest {
 
     @BeforeAll
     void open() throws IOException {
-        // its tokens often end inside a character
+        // This tokenizer's tokens often end in the middle of a character.
         tokenizer = Tokenizer.open(
                 Path.of(System.getProperty("steel.home"), "data-actors/src/main/resources/quickstart/tokenizer"));
     }
@@ -39,7 +39,7 @@ class ChoiceTest {
         tokenizer.close();
     }
 
-    /** Keeps pieces. */
+    /** Records the emitted deltas. */
     private static final class Pieces implements Choice.Reader {
         private final List<String> texts = new ArrayList<>();
         private final List<WrittenToken> tokens = new ArrayList<>();
@@ -119,7 +119,7 @@ class ChoiceTest {
             String given = String.join("", pieces.texts);
             assertThat(given).isEqualTo(expected);
             assertThat(pieces.reason).isEqualTo(stops.isEmpty() ? "length" : "stop");
-            // no piece shows a character as broken that is whole in the answer
+            // Streaming must not add replacement characters that the full decoding lacks.
             assertThat(pieces.texts.stream().mapToLong(ChoiceTest::broken).sum())
                     .isEqualTo(broken(expected));
             assertThat(pieces.tokens).hasSizeLessThanOrEqualTo(choice.tokens());

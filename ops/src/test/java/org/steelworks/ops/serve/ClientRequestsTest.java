@@ -26,7 +26,7 @@ import org.steelworks.eval.inference.ModelDevice;
 import org.steelworks.ops.cli.TinyModel;
 import org.steelworks.ops.node.http.OpenApiContract;
 
-/** What clients of OpenAI's API send, against a real server over a model of random weights that knows single bytes. */
+/** Sends requests as OpenAI API clients do, to a real server with a random byte-level model. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class ClientRequestsTest {
     private static final ObjectMapper JSON = new ObjectMapper();

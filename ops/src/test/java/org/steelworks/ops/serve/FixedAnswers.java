@@ -21,8 +21,8 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Semaphore;
 
 /**
- * Serves the chat page with the policy that {@code steel serve} sends, and answers in OpenAI's format with what a test gave:
- * the answers one after another, each piece once the test lets it go.
+ * A stub server for the chat page. It uses the content security policy of {@code steel serve} and replays queued
+ * responses in OpenAI's format. A test can release their chunks one by one.
  */
 final class FixedAnswers implements AutoCloseable {
     static final String CHAT = "quickstart/model";
@@ -35,7 +35,7 @@ final class FixedAnswers implements AutoCloseable {
     private static final Map<String, String> TYPES =
             Map.of("html", "text/html; charset=utf-8", "css", "text/css", "js", "text/javascript");
 
-    /** What is sent for one request: an error, or pieces of text with an error between them at will. */
+    /** A scripted response: streamed chunks, an HTTP error, or a stream that fails midway. */
     sealed interface Answer {
         record Pieces(String reasoning, List<String> texts) implements Answer {}
 
@@ -79,7 +79,7 @@ final class FixedAnswers implements AutoCloseable {
         answers.add(answer);
     }
 
-    /** From now on each piece waits until it is let go. */
+    /** Makes each later chunk wait for {@link #letGo}. */
     void hold() {
         pieces = new Semaphore(0);
     }

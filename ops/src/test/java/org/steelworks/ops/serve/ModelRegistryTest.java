@@ -32,7 +32,7 @@ class ModelRegistryTest {
                         .join()
                         .model()
                         .size();
-                // two full sequences in work, and one in the prefix cache
+                // Two active full-length sequences, and one in the prefix cache.
                 memory += size.weightBytes() + 3 * size.cacheBytes(size.spec().maxPositions());
                 memory -= place.path().equals(base) ? 0 : size.shared().bytes();
             }

@@ -158,7 +158,7 @@ class ReasoningAndCallsTest {
         return response.body();
     }
 
-    /** The reply, which must be the same whole and streamed. */
+    /** Returns the reply, and checks that the streaming and non-streaming responses agree. */
     private Reply ask(Serving server, String model, String fields) throws Exception {
         List<JsonNode> events = new ArrayList<>();
         for (String line :

@@ -17,8 +17,9 @@ import org.steelworks.core.tensor.Shape;
 import org.steelworks.ops.cli.TinyModel;
 
 /**
- * Writes a Llama model that gives the same answer to every prompt. Its layer is zero, so each token depends only on the one
- * before: the embedding holds a token's place in the answer, and the output layer maps that place to the next token.
+ * Writes a Llama model that gives the same answer to every prompt. Its layer's weights are zero, so each token depends
+ * only on the previous one. The embedding encodes a token's position in the answer, and the head maps that position to
+ * the next token.
  */
 public final class ScriptedModel {
     private static final ObjectMapper JSON = new ObjectMapper();

@@ -4,7 +4,7 @@ package org.steelworks.ops.serve;
 public final class ServeMetricsSample {
     private ServeMetricsSample() {}
 
-    /** In Prometheus' text format. */
+    /** Returns the metrics in the Prometheus text format. */
     public static String scrape() {
         ServeMetrics metrics = new ServeMetrics(() -> 0);
         metrics.answered("/v1/completions", 200);

@@ -37,14 +37,14 @@ import org.steelworks.eval.inference.ModelDevice;
 import org.steelworks.ops.cli.TinyModel;
 import org.steelworks.ops.node.http.OpenApiContract;
 
-/** A real server over a model of random weights that knows single bytes; 261 ends a message, 259 pads. */
+/** Tests a real server with a random byte-level model. Token 261 ends a message, and 259 is padding. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class ServingTest {
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final OpenApiContract CONTRACT = new OpenApiContract("/org/steelworks/ops/serve/page/openapi.json");
     private static final String KEY = "a secret of this test";
     private static final String ASK = "\"messages\":[{\"role\":\"user\",\"content\":\"hi\"}]";
-    /** So that an answer does not end by itself. */
+    /** Suppresses the stop tokens, so that generation runs to its limit. */
     private static final String ENDLESS = "\"logit_bias\":{\"259\":-100,\"261\":-100}";
 
     private final HttpClient client = HttpClient.newHttpClient();
@@ -65,7 +65,7 @@ class ServingTest {
                 models, null, "127.0.0.1", 0, key, Optional.empty(), ModelDevice.cpu(1), 1L << 30, slots, waiting);
     }
 
-    /** The key has spaces, which no header of this kind may have: such a request is answered, and kept to oneself. */
+    /** The key contains spaces, which makes its Authorization header malformed. The server must still not log it. */
     @AfterAll
     void stop() {
         serving.close();
@@ -183,7 +183,7 @@ class ServingTest {
 
     @Test
     void anEchoedPromptHasItsProbabilities() throws Exception {
-        // lm-eval asks like this, and takes an answer for greedy where the token has the largest value at its place
+        // lm-eval sends this request, and treats a token as greedy if it has the highest logprob at its position.
         JsonNode choice = answer(
                         "/v1/completions",
                         "{\"prompt\":[[228,184,173,97]],\"max_tokens\":1,\"logprobs\":1,\"echo\":true,\"temperature\":0}")
@@ -281,7 +281,7 @@ class ServingTest {
             double before = metric("steel_serve_tokens_total{kind=\"answer\"}");
             try (Socket socket =
                     new Socket("127.0.0.1", URI.create(serving.url()).getPort())) {
-                // a hundred answers of 200 tokens take seconds
+                // The request is large enough to still be running when the client disconnects.
                 String body =
                         "{\"prompt\":\"abc\",\"n\":12,\"max_tokens\":200,\"stream\":" + stream + "," + ENDLESS + "}";
                 OutputStream out = socket.getOutputStream();
@@ -294,7 +294,7 @@ class ServingTest {
             assertThat(metric("steel_serve_tokens_total{kind=\"answer\"}") - before)
                     .isLessThan(12 * 200);
         }
-        // the head of the streamed one was sent
+        // Only the non-streaming request counts as 499, because the stream's headers were already sent.
         assertThat(metric("steel_serve_requests_total{route=\"/v1/completions\",status=\"499\"}"))
                 .isOne();
         assertThat(metric("steel_serve_requests_total{route=\"/v1/completions\",status=\"503\"}"))

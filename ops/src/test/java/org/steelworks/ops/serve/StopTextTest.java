@@ -62,7 +62,7 @@ class StopTextTest {
         return text.toString();
     }
 
-    /** Where the answer is cut: before the stop text that ends first, of those the longest. */
+    /** Returns the expected cut: the start of the stop string that ends first, or of the longest one in a tie. */
     private static int firstStop(String answer, List<String> stops) {
         for (int end = 1; end <= answer.length(); end++) {
             int start = end;

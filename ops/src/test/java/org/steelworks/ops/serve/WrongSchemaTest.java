@@ -21,7 +21,10 @@ import org.steelworks.text.grammar.RefusedSchema;
 import org.steelworks.text.grammar.SchemaCompiler;
 import org.steelworks.text.grammar.TokenTrie;
 
-/** Any JSON Schema is refused, or gives a grammar in which an unfinished answer can continue. */
+/**
+ * Fuzzes the schema compiler. Each schema must be rejected or give a grammar in which unfinished output can always
+ * continue.
+ */
 @ExtendWith(SeedExtension.class)
 class WrongSchemaTest implements Fuzzed {
     private static final ObjectMapper JSON = new ObjectMapper();

@@ -5,14 +5,17 @@ import java.util.List;
 import org.steelworks.core.model.FlatVector;
 import org.steelworks.core.model.ParameterTable;
 
-/** Cuts a model's flat vectors into buckets. A function of the model alone: never of workers or replicas. */
+/**
+ * Splits a model's flat vectors into buckets. The plan depends only on the model, not on the number of workers or
+ * replicas.
+ */
 public final class BucketPlan {
-    /** Largest bucket, elements. */
+    /** The maximum number of elements in a bucket. */
     public static final int MAX_ELEMENTS = 1 << 20;
 
     /**
-     * Most buckets of a model, 137 billion elements. What a worker saved of so many fits into one message with room to
-     * spare.
+     * The maximum number of buckets, which allows 137 billion elements. A worker's list of saved buckets then fits
+     * easily in one message.
      */
     public static final int MOST_BUCKETS = 1 << 17;
 
@@ -23,9 +26,9 @@ public final class BucketPlan {
     }
 
     /**
-     * The buckets of a model.
+     * Plans the buckets of a model.
      *
-     * @throws IllegalArgumentException where there would be more than {@link #MOST_BUCKETS}
+     * @throws IllegalArgumentException if there would be more than {@link #MOST_BUCKETS}
      */
     public static BucketPlan of(ParameterTable table) {
         checkSize(table);
@@ -54,7 +57,7 @@ public final class BucketPlan {
                 .sum();
     }
 
-    /** In order of vector and offset. */
+    /** Returns the buckets, ordered by vector and offset. */
     public List<Bucket> buckets() {
         return buckets;
     }

@@ -4,10 +4,10 @@ import java.util.List;
 import org.steelworks.core.digest.Digest128;
 
 /**
- * Where a bucket lies in a worker's part of a checkpoint.
+ * The location of a bucket in a worker's checkpoint file.
  *
- * @param positions first bytes of weights, first and second moments in the file
- * @param checksums of the same
+ * @param positions the byte offsets of the weights, first moments and second moments
+ * @param checksums the checksums of those three arrays
  */
 public record SavedBucket(int bucket, List<Long> positions, List<Digest128> checksums) {
     public SavedBucket {

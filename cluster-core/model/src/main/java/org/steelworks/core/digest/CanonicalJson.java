@@ -12,8 +12,8 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.util.TreeMap;
 
 /**
- * JSON in one spelling per value, so that equal values have equal digests: keys sorted by UTF-16 unit, no white space,
- * characters beyond ASCII as they are.
+ * Writes canonical JSON, so that equal values have equal digests. Keys are sorted by UTF-16 code unit, there is no
+ * whitespace, and non-ASCII characters are not escaped.
  */
 public final class CanonicalJson {
     private static final ObjectMapper MAPPER = new ObjectMapper(JsonFactory.builder()
@@ -34,10 +34,10 @@ public final class CanonicalJson {
     }
 
     /**
-     * Reads one JSON value, refusing duplicate keys and text behind it.
+     * Parses one JSON value. Rejects duplicate keys and trailing text.
      *
-     * @param where file or origin, named in the error
-     * @throws IllegalArgumentException with place and cause where the text is not one JSON value
+     * @param where the file or origin, for error messages
+     * @throws IllegalArgumentException with the position and cause, if the text is not a single JSON value
      */
     public static JsonNode read(String text, String where) {
         JsonNode value;

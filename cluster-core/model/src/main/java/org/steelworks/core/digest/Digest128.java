@@ -18,12 +18,15 @@ public record Digest128(long high, long low) {
 
     private static final HexFormat HEX = HexFormat.of();
 
-    /** Digest of the bytes between position and limit, heap or direct; the buffer's position stays. */
+    /** Hashes the remaining bytes of a heap or direct buffer, without changing its position. */
     public static Digest128 of(ByteBuffer bytes) {
         return new DigestStream().put(bytes).digest();
     }
 
-    /** Digest over the canonical bytes of {@code parts} in their order; how bucket digests become a digest of weights. */
+    /**
+     * Hashes the canonical bytes of {@code parts} in order. Used to combine bucket digests into the digest of all
+     * weights.
+     */
     public static Digest128 combine(List<Digest128> parts) {
         DigestStream stream = new DigestStream();
         ByteBuffer bytes = ByteBuffer.allocate(BYTES).order(ByteOrder.BIG_ENDIAN);
@@ -35,9 +38,9 @@ public record Digest128(long high, long low) {
     }
 
     /**
-     * Reads the form that {@link #hex()} writes.
+     * Parses the output of {@link #hex()}.
      *
-     * @throws IllegalArgumentException where the text is not 32 lower-case hexadecimal digits
+     * @throws IllegalArgumentException if the text is not 32 lower-case hexadecimal digits
      */
     public static Digest128 parse(String hex) {
         if (!hex.matches("[0-9a-f]{32}")) {

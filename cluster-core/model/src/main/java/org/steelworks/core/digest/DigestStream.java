@@ -7,26 +7,26 @@ import org.agrona.BufferUtil;
 import org.agrona.UnsafeApi;
 
 /**
- * A 128-bit XXH3 digest of bytes that come in pieces; how they are cut does not matter. Long inputs are taken where they lie
- * ({@link Xxh3Lanes}), which a library would copy to the heap first. Not thread-safe.
+ * An incremental 128-bit XXH3 hash. The result does not depend on how the input is split. {@link Xxh3Lanes} hashes long
+ * inputs in place, whereas a library would first copy them to the heap. Not thread-safe.
  */
 public final class DigestStream {
-    /** Inputs up to so many bytes have other formulas. */
+    /** XXH3 uses different algorithms for inputs up to this many bytes. */
     private static final int SHORT = 240;
 
     private static final long ARRAY = UnsafeApi.arrayBaseOffset(byte[].class);
 
     private final Xxh3Lanes lanes = new Xxh3Lanes();
-    /** What is not taken yet: of a long input at least one byte and at most a block, from the buffer's beginning. */
+    /** Input that has not been hashed yet, from index 0. For a long input, this is between one byte and one block. */
     private final byte[] waiting = new byte[Xxh3Lanes.BLOCK];
-    /** The last stripe that was taken. */
+    /** The most recently hashed stripe. */
     private final byte[] taken = new byte[Xxh3Lanes.STRIPE];
 
     private int filled;
     private long length;
     private Digest128 result;
 
-    /** Adds the bytes between position and limit; the buffer's position stays. */
+    /** Adds the buffer's remaining bytes, without changing its position. */
     public DigestStream put(ByteBuffer bytes) {
         if (result != null) {
             throw new IllegalStateException("the digest was already computed");
@@ -45,7 +45,7 @@ public final class DigestStream {
             lanes.blocks(waiting, ARRAY, 1);
             System.arraycopy(waiting, waiting.length - taken.length, taken, 0, taken.length);
         }
-        // the last byte stays: what is at the end of all is not taken as a block
+        // Hold back at least one byte, because XXH3 treats the final block differently.
         int blocks = (end - at - 1) / Xxh3Lanes.BLOCK;
         if (blocks > 0) {
             Object base = bytes.isDirect() ? null : BufferUtil.array(bytes);
@@ -59,7 +59,7 @@ public final class DigestStream {
         return this;
     }
 
-    /** Digest of everything put; nothing more can be put then. */
+    /** Finishes the hash. No input may be added afterwards. */
     public Digest128 digest() {
         if (result == null) {
             result = finish();

@@ -2,11 +2,14 @@ package org.steelworks.core.digest;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 
-/** Where in a text a JSON parser stopped, for messages. */
+/** Formats the position of a JSON parse error. */
 public final class JsonPlace {
     private JsonPlace() {}
 
-    /** Such as {@code , line 3, column 5}; empty where the parser does not say, as with values that nest too deep. */
+    /**
+     * Returns text such as {@code , line 3, column 5}. It is empty if the parser reports no position, as for excessive
+     * nesting.
+     */
     public static String of(JsonProcessingException e) {
         return e.getLocation() == null
                 ? ""

@@ -6,9 +6,11 @@ import java.util.HexFormat;
 import org.agrona.UnsafeApi;
 
 /**
- * The eight accumulators of XXH3 for inputs of more than 240 bytes, with the default secret and no seed (xxHash's specification,
- * doc/xxhash_spec.md): blocks of sixteen stripes, a scramble behind each block, the last 64 bytes once more. Local variables are what
- * the JVM's compiler keeps in registers, and reading by address is what it makes single instructions of. Not thread-safe.
+ * The eight XXH3 accumulators for inputs over 240 bytes, with the default secret and no seed (see doc/xxhash_spec.md in
+ * xxHash). A block has 16 stripes and is followed by a scramble. The last 64 bytes form a final stripe.
+ *
+ * <p>The loops use local variables, which the JIT keeps in registers, and reads by address, which compile to single
+ * instructions. Not thread-safe.
  */
 final class Xxh3Lanes {
     static final int STRIPE = 64;
@@ -36,7 +38,7 @@ final class Xxh3Lanes {
     private static final int LAST_STRIPE = SCRAMBLE - 7;
     private static final int MERGE_LOW = 11;
     private static final int MERGE_HIGH = SCRAMBLE - 11;
-    /** The secret in longs, as stripes of a block begin at multiples of eight of it. */
+    /** The secret as longs. Each stripe of a block advances by eight bytes in the secret. */
     private static final long[] WORDS = words();
 
     private long a0 = PRIME32_3;
@@ -57,10 +59,10 @@ final class Xxh3Lanes {
     }
 
     /**
-     * Takes whole blocks.
+     * Accumulates whole blocks. The caller must check the bounds.
      *
-     * @param base array that {@code at} counts in; null for memory outside the heap
-     * @param at address of the first byte, which the caller has checked, with all that follow
+     * @param base the array that {@code at} is relative to, or null for off-heap memory
+     * @param at the address of the first byte
      */
     void blocks(Object base, long at, int count) {
         long from = at;
@@ -85,7 +87,7 @@ final class Xxh3Lanes {
         return (lane ^ lane >>> 47 ^ WORDS[SCRAMBLE / Long.BYTES + number]) * PRIME32_1;
     }
 
-    /** Takes the first stripes of a block, as {@link #blocks} does. */
+    /** Accumulates the first {@code count} stripes of a block. Addressing is as in {@link #blocks}. */
     void stripes(Object base, long at, int count) {
         long[] key = WORDS;
         long b0 = a0;
@@ -126,8 +128,8 @@ final class Xxh3Lanes {
     }
 
     /**
-     * Takes the stripes of a block outside the heap. The loop is said again because with an absolute address and a fixed number the
-     * compiler leaves checks out; nearly all bytes come this way.
+     * Accumulates one off-heap block. This hot path duplicates the loop, because an absolute address and a constant
+     * count let the JIT omit checks.
      */
     private void stripes(long at) {
         long[] key = WORDS;
@@ -184,7 +186,10 @@ final class Xxh3Lanes {
         return (keyed & 0xFFFF_FFFFL) * (keyed >>> 32);
     }
 
-    /** Takes the input's last 64 bytes, wherever its stripes began, and gives the digest; to be used no more then. */
+    /**
+     * Accumulates the input's last 64 bytes, which may overlap earlier stripes, and returns the digest. Do not use the
+     * object afterwards.
+     */
     Digest128 finish(Object base, long at, long length) {
         long[] lanes = {a0, a1, a2, a3, a4, a5, a6, a7};
         for (int i = 0; i < lanes.length; i++) {

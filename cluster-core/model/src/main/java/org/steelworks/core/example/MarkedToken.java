@@ -1,11 +1,11 @@
 package org.steelworks.core.example;
 
 /**
- * A number of a row of examples: a token's id, with marks in the bits that no id needs. Such rows travel and are stored as rows
- * of plain ids are, with 32 bits each.
+ * Packs a token ID and flags (loss mask, start of example, padding) into one int. The flags use high bits that no ID
+ * needs, so marked rows are sent and stored like rows of plain 32-bit IDs.
  */
 public final class MarkedToken {
-    /** Ids are below it. */
+    /** The exclusive upper bound of token IDs. */
     public static final int ID_LIMIT = 1 << 28;
 
     private static final int PADDING = 1 << 28;
@@ -14,7 +14,7 @@ public final class MarkedToken {
 
     private MarkedToken() {}
 
-    /** A token that is only read. */
+    /** Returns a context token, which is excluded from the loss. */
     public static int read(int id) {
         if (id < 0 || id >= ID_LIMIT) {
             throw new IllegalArgumentException("token id " + id + " is not from 0 to " + (ID_LIMIT - 1));
@@ -22,37 +22,36 @@ public final class MarkedToken {
         return id;
     }
 
-    /** A token that the model is to say. */
+    /** Returns a target token, which is included in the loss. */
     public static int learnt(int id) {
         return read(id) | LEARNT;
     }
 
-    /** The same token as the first of its example. */
+    /** Marks a token as the first of its example. */
     public static int beginning(int token) {
         return token | BEGINS;
     }
 
-    /** What fills a row up. */
+    /** Returns a padding token. */
     public static int padding(int id) {
         return read(id) | PADDING;
     }
 
-    /** The token's id. */
+    /** Returns the token ID without flags. */
     public static int id(int token) {
         return token & (ID_LIMIT - 1);
     }
 
-    /** Whether the model is to say it. */
+    /** Whether the token is included in the loss. */
     public static boolean isLearnt(int token) {
         return (token & LEARNT) != 0;
     }
 
-    /** Whether an example begins with it. */
+    /** Whether the token is the first of an example. */
     public static boolean isBeginning(int token) {
         return (token & BEGINS) != 0;
     }
 
-    /** Whether it only fills the row up. */
     public static boolean isPadding(int token) {
         return (token & PADDING) != 0;
     }

@@ -1,20 +1,20 @@
 package org.steelworks.core.example;
 
 /**
- * A chosen and a rejected answer as the numbers of one sample: two rows of marked tokens, then what the reference thinks of each,
- * where that is kept: the sum of its log-probabilities, as fp32 bits.
+ * Encodes a preference pair as an int array. The chosen and rejected rows of marked tokens come first. The last two
+ * ints hold each row's total log-probability under the reference model as fp32 bits, if precomputed.
  */
 public final class PairSample {
     private static final int VALUES = 2;
 
     private PairSample() {}
 
-    /** Numbers of a sample whose rows have that many. */
+    /** Returns the sample length in ints for the given row length. */
     public static int length(int row) {
         return 2 * row + VALUES;
     }
 
-    /** Puts a sample together that knows no reference yet. */
+    /** Builds a sample without reference log-probabilities. */
     public static int[] of(int[] chosen, int[] rejected) {
         int[] sample = new int[length(chosen.length)];
         System.arraycopy(chosen, 0, sample, 0, chosen.length);
@@ -22,16 +22,16 @@ public final class PairSample {
         return sample;
     }
 
-    /** Keeps what the reference thinks of the rows. */
+    /** Stores the reference model's log-probabilities in a sample. */
     public static void keep(int[] sample, float chosen, float rejected) {
         sample[sample.length - 2] = Float.floatToRawIntBits(chosen);
         sample[sample.length - 1] = Float.floatToRawIntBits(rejected);
     }
 
     /**
-     * The rows of several samples, chosen and rejected by turns.
+     * Extracts the token rows, alternating between chosen and rejected.
      *
-     * @param samples one after another
+     * @param samples the concatenated samples
      */
     public static int[] rows(int[] samples, int count) {
         int length = samples.length / count;
@@ -43,7 +43,7 @@ public final class PairSample {
         return rows;
     }
 
-    /** What the reference thinks of these rows. */
+    /** Extracts the reference log-probabilities, in the order of {@link #rows}. */
     public static double[] reference(int[] samples, int count) {
         int length = samples.length / count;
         double[] reference = new double[VALUES * count];

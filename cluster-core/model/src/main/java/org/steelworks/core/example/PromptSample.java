@@ -6,24 +6,24 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
 /**
- * A prompt as the numbers of one sample: how many tokens it has and these, then how many bytes the row of its file has and these,
- * four to a number.
+ * Encodes a prompt and its dataset row as an int array: the token count, the tokens, the row's length in bytes, and its
+ * UTF-8 bytes packed four to an int.
  */
 public final class PromptSample {
     private static final int COUNTS = 2;
 
     private PromptSample() {}
 
-    /** Numbers of a sample with so many tokens and bytes at most. */
+    /** Returns the number of ints needed for the given token and byte counts. */
     public static int length(int tokens, int bytes) {
         return COUNTS + tokens + (bytes + Integer.BYTES - 1) / Integer.BYTES;
     }
 
     /**
-     * Puts a sample together.
+     * Builds a sample.
      *
-     * @param row of the file, as JSON: what its reward needs
-     * @param length of all samples
+     * @param row the dataset row as JSON, which the reward function needs
+     * @param length the fixed sample length in ints
      */
     public static int[] of(int[] prompt, String row, int length) {
         byte[] bytes = row.getBytes(StandardCharsets.UTF_8);
@@ -46,7 +46,7 @@ public final class PromptSample {
         return Arrays.copyOfRange(sample, 1, 1 + sample[0]);
     }
 
-    /** The row of its file, as JSON. */
+    /** Returns the dataset row as JSON. */
     public static String row(int[] sample) {
         int at = 1 + sample[0];
         ByteBuffer packed =

@@ -1,12 +1,12 @@
 package org.steelworks.core.example;
 
-/** Says how likely a fixed model finds what is learnt of rows. */
+/** Scores the target tokens of rows with a frozen model. */
 @FunctionalInterface
 public interface RowScorer {
     /**
-     * The sums of the log-probabilities of the learnt tokens, one for each row.
+     * Returns the total log-probability of each row's target tokens.
      *
-     * @param rows of marked tokens, one after another: the chosen and the rejected answer of each pair
+     * @param rows concatenated rows of marked tokens, alternating between chosen and rejected answers
      */
     double[] score(int[] rows, int count);
 }

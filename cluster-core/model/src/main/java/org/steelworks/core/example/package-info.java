@@ -1,2 +1,2 @@
-/** Rows of tokens that know what is learnt of them. */
+/** Encodings of fine-tuning samples: tokens with loss masks, preference pairs and prompts. */
 package org.steelworks.core.example;

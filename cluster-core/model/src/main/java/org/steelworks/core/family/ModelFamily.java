@@ -43,10 +43,12 @@ public abstract class ModelFamily {
     /** Reads a configuration; throws {@link IllegalArgumentException} with the key of what is not supported. */
     abstract ModelSpec read(ConfigKeys keys);
 
-    /** The keys that {@link ModelFamilies#read} needs to give {@code spec} again: what a checkpoint keeps of its model. */
+    /** Returns the configuration that checkpoints store. {@link ModelFamilies#read} restores {@code spec} from it. */
     public abstract ObjectNode write(ModelSpec spec);
 
-    /** The architecture that the {@link #export} of {@code spec} reads back as. It computes the same. */
+    /**
+     * Returns the spec obtained by reading back the {@link #export} of {@code spec}. Both compute the same function.
+     */
     public ModelSpec exported(ModelSpec spec) {
         return spec;
     }

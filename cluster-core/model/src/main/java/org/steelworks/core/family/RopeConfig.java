@@ -11,8 +11,8 @@ import java.util.Map;
 import org.steelworks.core.spec.RopeSpec;
 
 /**
- * The rotary embedding as a {@code config.json} states it: {@code rope_theta} and {@code rope_scaling} in transformers 4, or
- * {@code rope_parameters} in transformers 5, there once or once for each type of layer.
+ * Reads and writes the RoPE settings of a {@code config.json}. Transformers 4 uses {@code rope_theta} and
+ * {@code rope_scaling}. Transformers 5 uses {@code rope_parameters}, either globally or per layer type.
  */
 final class RopeConfig {
     private static final String THETA = "rope_theta";
@@ -20,7 +20,7 @@ final class RopeConfig {
     private static final String ORIGINAL = "original_max_position_embeddings";
     private static final String SUPPORTED = "the supported types are default, linear, llama3, yarn";
     private static final String PARTIAL = "partial_rotary_factor";
-    /** A later one overrides an earlier one, as in transformers. */
+    /** Later keys override earlier ones, as in transformers. */
     private static final List<String> OBJECTS = List.of("rope_parameters", "rope_scaling");
 
     private RopeConfig() {}
@@ -57,7 +57,10 @@ final class RopeConfig {
         return first;
     }
 
-    /** The object itself; where it has one for each type of layer, those of the types that the model has. */
+    /**
+     * Returns the settings of the layer types that the model uses, or the object itself if it is not split by layer
+     * type.
+     */
     private static List<ConfigKeys> ofLayerTypes(ConfigKeys config, String key) {
         List<ConfigKeys> all = new ArrayList<>();
         List<ConfigKeys> used = new ArrayList<>();
@@ -157,7 +160,7 @@ final class RopeConfig {
         }
     }
 
-    /** In the form of transformers 4, which transformers 5 reads too. */
+    /** Writes the transformers 4 format, which transformers 5 also reads. */
     static void write(RopeSpec rope, ObjectNode config) {
         config.put(THETA, rope.theta());
         if (rope.scaling() != RopeSpec.Scaling.NONE) {

@@ -17,7 +17,10 @@ final class SteelFamily extends Qwen2Family {
         super("steel", "SteelForCausalLM");
     }
 
-    /** Whether a configuration has a key that only this family knows. Its published files say {@code model_type qwen2}. */
+    /**
+     * Whether a configuration has a Steel-LLM key. The type alone is not enough: its published files use
+     * {@code model_type qwen2}.
+     */
     static boolean hasOwnKeys(ConfigKeys keys) {
         return keys.has("FFN_type") || keys.has("mlp_type") || keys.has("mlp_div_ratio");
     }

@@ -33,12 +33,12 @@ public final class Html {
         return this;
     }
 
-    /** An element that holds text alone. */
+    /** Appends an element that contains only text. */
     public Html element(String tag, String text, String... attributes) {
         return open(tag, attributes).text(text).close(tag);
     }
 
-    /** A finished piece that needs no escaping: made by this class, or a drawing. */
+    /** Appends trusted markup without escaping, such as this class's output or a chart. */
     public Html piece(String html) {
         out.append(html);
         return this;

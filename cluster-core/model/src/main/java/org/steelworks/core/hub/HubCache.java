@@ -10,7 +10,10 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** Where {@code huggingface_hub} keeps downloaded models under an environment, and which of them are there. Asks no hub. */
+/**
+ * Locates the {@code huggingface_hub} cache from environment variables, and finds models in it. Makes no network
+ * requests.
+ */
 public record HubCache(Map<String, String> environment) {
     private static final Pattern VARIABLE = Pattern.compile("\\$(?:(\\w+)|\\{([^}]*)})");
 
@@ -27,7 +30,7 @@ public record HubCache(Map<String, String> environment) {
                 .findFirst();
     }
 
-    /** The same as an absolute path. A leading {@code ~} and variables that are set are expanded. */
+    /** Like {@link #first}, as an absolute path. A leading {@code ~} and defined variables are expanded. */
     public Optional<Path> path(String... names) {
         return first(names).map(this::expanded);
     }
@@ -61,7 +64,9 @@ public record HubCache(Map<String, String> environment) {
         return path("HF_HUB_CACHE", "HUGGINGFACE_HUB_CACHE").orElseGet(() -> home().resolve("hub"));
     }
 
-    /** The folder of the commit that a name stood for when the hub was last asked. It may lack files, or not exist. */
+    /**
+     * Returns the snapshot folder of the commit that a name last resolved to. The folder may be incomplete or missing.
+     */
     public Optional<Path> snapshot(HubName name) {
         Path repository = repository(folder(), name);
         return pinned(repository, name)
@@ -78,7 +83,7 @@ public record HubCache(Map<String, String> environment) {
         return repository.resolve("refs").resolve(name.revisionOrMain());
     }
 
-    /** The commit that a name stood for when the hub was last asked. */
+    /** Returns the name pinned to the commit that it last resolved to. */
     public static Optional<HubName> pinned(Path repository, HubName name) {
         if (name.pinned()) {
             return Optional.of(name);

@@ -6,7 +6,7 @@ import java.io.IOException;
 public final class HubException extends IOException {
     /** Kinds of failure that callers treat differently. */
     public enum Kind {
-        /** The hub has no such model, or it cannot be asked: the name may be a mistyped path. */
+        /** The hub has no such model or is unreachable, so the name may be a mistyped path. */
         NOT_FOUND,
         /** The model exists, but this user may not read it. */
         DENIED,
@@ -37,7 +37,7 @@ public final class HubException extends IOException {
         this.advice = advice;
     }
 
-    /** The same failure, as one that a later request may not have. */
+    /** Returns a copy marked as temporary, meaning that a retry may succeed. */
     public HubException asTemporary() {
         return new HubException(kind, reason, advice, true);
     }

@@ -3,9 +3,9 @@ package org.steelworks.core.hub;
 import java.nio.file.Path;
 import java.util.List;
 
-/** What the reader of recipes asks about hub names. Thread-safe. */
+/** Resolves hub names for the recipe reader. Thread-safe. */
 public interface HubModels {
-    /** Knows no model. */
+    /** Resolves no names. */
     HubModels NONE = new HubModels() {
         @Override
         public HubName pin(HubUse use) throws HubException {
@@ -19,15 +19,17 @@ public interface HubModels {
     };
 
     /**
-     * Finds the commit that a name stands for. Afterwards its {@link #folder} has the configuration and the chat
-     * template, as far as the use needs them. Downloads no weights and no vocabulary.
+     * Resolves a name to a commit, and downloads the configuration and chat template into its {@link #folder} if the
+     * use needs them. Downloads no weights or vocabulary.
      */
     HubName pin(HubUse use) throws HubException;
 
-    /** Where the files of a pinned name are, or will be once they are downloaded. Reads nothing. */
+    /** Returns the cache folder of a pinned name, whether or not it has been downloaded. Does no I/O. */
     Path folder(HubName pinned);
 
-    /** These models, except that a name without a commit takes the one that a run recorded for its key and repository. */
+    /**
+     * Returns a resolver that gives an unpinned name the commit that a run recorded for the same key and repository.
+     */
     default HubModels keeping(List<HubUse> recorded) {
         HubModels hub = this;
         return new HubModels() {

@@ -7,22 +7,22 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * A model on a hub, written {@code owner/name[@revision]}. A parsed name is safe as a part of a path or of a URL's path.
+ * A model on a hub, written {@code owner/name[@revision]}. A parsed name is safe to use in a file path or URL path.
  *
  * @param repository {@code owner/name}
- * @param revision a branch, tag or commit; empty where none was given
+ * @param revision a branch, tag or commit, or empty if none was given
  */
 public record HubName(String repository, String revision) {
     private static final String PART = "\\w[\\w.-]{0,95}";
     private static final Pattern NAME =
             Pattern.compile("(" + PART + "/" + PART + ")(?:@(" + PART + "(?:/" + PART + "){0,7}))?");
-    /** Hubs forbid the first two. The others are names of files. */
+    /** Hubs forbid {@code --} and {@code ..} in names, and these extensions indicate a file. */
     private static final Pattern NO_REPOSITORY = Pattern.compile("--|\\.\\.|\\.(json|ya?ml|safetensors)$");
 
     private static final Pattern COMMIT = Pattern.compile("[0-9a-f]{40}");
     private static final Pattern SNAPSHOT = Pattern.compile(".*/models--([^/]+?)--([^/]+)/snapshots/([0-9a-f]{40})");
 
-    /** The name that a text spells; empty where it has another form. */
+    /** Parses a name, or returns empty if the text has another form. */
     public static Optional<HubName> parse(String text) {
         Matcher name = NAME.matcher(text);
         return name.matches() && !NO_REPOSITORY.matcher(name.group(1)).find()
@@ -30,7 +30,10 @@ public record HubName(String repository, String revision) {
                 : Optional.empty();
     }
 
-    /** The same, but empty where {@code folder} has a file, folder or {@link StepName run} of that name: a local model wins. */
+    /**
+     * Like {@link #parse}, but returns empty if {@code folder} contains a file, folder or {@link StepName run} of that
+     * name. Local models take precedence.
+     */
     public static Optional<HubName> unlessLocal(String text, Path folder) {
         return parse(text).filter(name -> !Files.exists(StepName.folderOf(folder.resolve(text))));
     }

@@ -5,8 +5,8 @@ import java.util.List;
 /**
  * A recipe key whose value is a hub name.
  *
- * @param key dotted, such as {@code model.init}
- * @param part what the run needs of the repository
+ * @param key the dotted key, such as {@code model.init}
+ * @param part the files that the run needs from the repository
  */
 public record HubUse(String key, HubName name, HubPart part) {
     /** This use with the commit that a run recorded for the same key and repository, unless it names a commit itself. */

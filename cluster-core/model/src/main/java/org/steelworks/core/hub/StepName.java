@@ -5,10 +5,11 @@ import java.nio.file.Path;
 import java.util.Optional;
 
 /**
- * A step of a run, written {@code RUN@STEP}. A file or folder with that whole name wins over it, and it wins over a hub name.
+ * A step of a run, written {@code RUN@STEP}. It takes precedence over a hub name, but not over an existing path with
+ * that full name.
  *
  * @param run an existing folder
- * @param revision what follows the last {@code @}; {@link #step} checks it
+ * @param revision the text after the last {@code @}, which {@link #step} validates
  */
 public record StepName(Path run, String revision) {
 
@@ -23,7 +24,7 @@ public record StepName(Path run, String revision) {
         return Files.isDirectory(run) ? Optional.of(new StepName(run, text.substring(at + 1))) : Optional.empty();
     }
 
-    /** The run of a path that names a step, and else the path itself. */
+    /** Returns the run folder if the path names a step, otherwise the path itself. */
     public static Path folderOf(Path path) {
         return of(path).map(StepName::run).orElse(path);
     }

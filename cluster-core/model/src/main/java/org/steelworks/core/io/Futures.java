@@ -5,7 +5,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 
-/** Failures of asynchronous work. */
+/** Helpers for running asynchronous work and unwrapping its failures. */
 public final class Futures {
     private Futures() {}
 
@@ -14,7 +14,7 @@ public final class Futures {
         return failure instanceof CompletionException && failure.getCause() != null ? failure.getCause() : failure;
     }
 
-    /** The failure's message, or its type where it has none. */
+    /** Returns the failure's message, or its type if it has none. */
     public static String message(Throwable failure) {
         return failure.getMessage() == null ? failure.toString() : failure.getMessage();
     }

@@ -6,39 +6,39 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Decides whether shards may join a run's data and what the ledger then is: in each set that gets shards, the current
- * segment is closed at the given sample, and what its pass has not delivered yet is permuted together with the new
- * blocks. What was trained stays as it is, and so do the sets and their weights.
- * Samples of a set are counted by {@link MixtureSchedule}, so data cannot be added to several sets in the original's order.
+ * Decides whether shards may be added to a run's data, and computes the new ledger. In each set that gets shards, the
+ * current segment ends at the given sample, and the unread rest of its pass is shuffled together with the new blocks.
+ * Past samples, the sets and their weights do not change. A set's samples are counted by {@link MixtureSchedule}, so
+ * data cannot be added to a run that reads several sets in Steel-LLM's order.
  */
 public final class AppendRule {
 
     /**
-     * A shard that asks to be added.
+     * A shard to add.
      *
-     * @param set number of the set it is for, from 0
-     * @param name how to call it in front of the user (a file name)
-     * @param entry its content and size
+     * @param set the index of its set
+     * @param name its file name, for messages
+     * @param entry its content hash and size
      */
     public record Candidate(int set, String name, ShardEntry entry) {}
 
-    /** The answer, with a sentence why. */
+    /** The result, with an explanation. */
     public sealed interface Decision {
         String reason();
     }
 
-    /** The shards are in; {@code ledger} is the new one. */
+    /** The change is accepted, and {@code ledger} is the new ledger. */
     public record Accept(DataLedger ledger, String reason) implements Decision {}
 
-    /** Nothing changes. */
+    /** The change is rejected. */
     public record Refuse(String reason) implements Decision {}
 
     private AppendRule() {}
 
     /**
-     * Decides on {@code shards}, to be used from sample {@code firstSample} on.
+     * Decides whether {@code shards} can be used from sample {@code firstSample} on.
      *
-     * @param firstSample first sample index of the run that may come from the new segment; 0 for an empty ledger
+     * @param firstSample the run's first sample index that may come from the new segment. Must be 0 for an empty ledger
      */
     public static Decision decide(DataLedger ledger, List<Candidate> shards, long firstSample) {
         if (shards.isEmpty()) {

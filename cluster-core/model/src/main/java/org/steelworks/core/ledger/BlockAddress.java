@@ -1,12 +1,11 @@
 package org.steelworks.core.ledger;
 
 /**
- * Where a block lies.
+ * The location of a block. All indices start at 0.
  *
- * @param set number of the set it belongs to, from 0
- * @param segment number of the segment of that set that brought its shard, from 0
- * @param shard number of the shard in the whole ledger, from 0 (sets in order, segments in order within them, shards in
- *     order within those)
- * @param block number of the block in that shard, from 0
+ * @param set the index of its set
+ * @param segment the index, within that set, of the segment that added its shard
+ * @param shard the shard's index in the whole ledger, ordered by set, then segment, then shard
+ * @param block the block's index within the shard
  */
 public record BlockAddress(int set, int segment, int shard, long block) {}

@@ -5,8 +5,8 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * Finds the shard of a block number: blocks are numbered through the ledger, set after set and
- * shard after shard. Immutable.
+ * Maps a global block number to its shard. Blocks are numbered consecutively across the ledger, by set and then by
+ * shard. Immutable.
  */
 public final class BlockTable {
     private final List<ShardEntry> shards = new ArrayList<>();
@@ -35,7 +35,7 @@ public final class BlockTable {
         blocks = next;
     }
 
-    /** Blocks of the whole ledger. */
+    /** Returns the total number of blocks in the ledger. */
     public long blocks() {
         return blocks;
     }
@@ -50,7 +50,7 @@ public final class BlockTable {
         return owners.get(shard).set();
     }
 
-    /** The place of block {@code block}, 0 to {@link #blocks} - 1. */
+    /** Returns the address of a block, numbered from 0 to {@link #blocks} - 1. */
     public BlockAddress locate(long block) {
         if (block < 0 || block >= blocks) {
             throw new IllegalArgumentException("block " + block + " is not one of the ledger's " + blocks);

@@ -7,11 +7,11 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * The shard sets of a run with their segments, and the weights they are mixed with: with the next sample index it is the
- * whole data state of a run. Immutable and free of paths, so that moved files do not change it.
+ * A run's shard sets, their segments and their mixture weights. Together with the next sample index, this is the data
+ * loader's entire state. It is immutable and contains no paths, so moving files does not change it.
  *
- * @param sets in the order of the recipe, at least one
- * @param changes of the weights, each behind the one before; none where there is one set
+ * @param sets at least one set, in recipe order
+ * @param changes the weight changes, in strictly increasing sample order. Empty if there is only one set
  */
 public record DataLedger(List<SetLedger> sets, List<WeightChange> changes) {
 
@@ -40,25 +40,25 @@ public record DataLedger(List<SetLedger> sets, List<WeightChange> changes) {
         }
     }
 
-    /** The ledger of a run of one set that has no data yet. */
+    /** Returns an empty ledger with a single set. */
     public static DataLedger empty() {
         return empty(List.of(1L));
     }
 
-    /** The ledger of a run that has no data yet, with a set for each of the {@link Mixture#wholeWeights}. */
+    /** Returns an empty ledger with one set per weight; see {@link Mixture#wholeWeights}. */
     public static DataLedger empty(List<Long> weights) {
         return new DataLedger(
                 weights.stream().map(weight -> new SetLedger(weight, List.of())).toList(), List.of());
     }
 
-    /** This ledger with one more segment at the end of set {@code set}. */
+    /** Returns a copy with a segment appended to set {@code set}. */
     public DataLedger with(int set, Segment segment) {
         List<SetLedger> changed = new ArrayList<>(sets);
         changed.set(set, sets.get(set).with(segment));
         return new DataLedger(changed, changes);
     }
 
-    /** This ledger with other weights behind the newest ones; in place of them where no sample lies between. */
+    /** Returns a copy with a weight change appended. It replaces the last change if both start at the same sample. */
     DataLedger with(WeightChange change) {
         List<WeightChange> longer = new ArrayList<>(changes);
         if (!longer.isEmpty() && longer.get(longer.size() - 1).firstSample() == change.firstSample()) {
@@ -69,9 +69,8 @@ public record DataLedger(List<SetLedger> sets, List<WeightChange> changes) {
     }
 
     /**
-     * The part of this ledger that the samples before {@code nextSample} came from: without the segments that have not
-     * delivered anything by then, and the weights that nothing was drawn with. It is what a checkpoint of that time keeps,
-     * whatever was changed afterwards.
+     * Returns the part of the ledger that determines the samples before {@code nextSample}, omitting added segments and
+     * weight changes that were still unused. A checkpoint at that sample stores this part, regardless of later changes.
      */
     public DataLedger usedBefore(long nextSample) {
         MixtureSchedule mixture = mixture();
@@ -92,7 +91,7 @@ public record DataLedger(List<SetLedger> sets, List<WeightChange> changes) {
                         .toList());
     }
 
-    /** Which set each sample of the run comes from. */
+    /** Returns the schedule that maps each sample of the run to a set. */
     public MixtureSchedule mixture() {
         return mixture(sets, changes);
     }
@@ -101,7 +100,7 @@ public record DataLedger(List<SetLedger> sets, List<WeightChange> changes) {
         return new MixtureSchedule(sets.stream().map(SetLedger::weight).toList(), changes);
     }
 
-    /** The weights of the sets behind all changes, whole numbers. */
+    /** Returns the sets' integer weights after all changes. */
     public List<Long> weights() {
         return changes.isEmpty()
                 ? sets.stream().map(SetLedger::weight).toList()
@@ -113,20 +112,20 @@ public record DataLedger(List<SetLedger> sets, List<WeightChange> changes) {
         return sets.stream().allMatch(set -> set.segments().isEmpty());
     }
 
-    /** Segments of all sets. */
+    /** Returns the total number of segments. */
     public int segmentCount() {
         return sets.stream().mapToInt(set -> set.segments().size()).sum();
     }
 
-    /** Blocks of all sets. */
+    /** Returns the total number of blocks. */
     public long blocks() {
         return sets.stream().mapToLong(SetLedger::blocks).reduce(0L, Math::addExact);
     }
 
     /**
-     * Canonical JSON: keys sorted, no white space, no paths; equal ledgers give equal text. One set is written as
-     * {@code {"segments":[…]}}, several as {@code {"sets":[{"segments":[…],"weight":W},…]}} with the weights of the
-     * beginning; those of later on stand before them as {@code "mixtures":[{"first_sample":A,"weights":[W,…]},…]}.
+     * Returns canonical JSON with sorted keys and no white space, so equal ledgers give equal text. One set is written
+     * as {@code {"segments":[…]}}, and several as {@code {"sets":[{"segments":[…],"weight":W},…]}} with their initial
+     * weights. Weight changes precede the sets, as {@code "mixtures":[{"first_sample":A,"weights":[W,…]},…]}.
      */
     public String toCanonicalJson() {
         if (sets.size() == 1) {

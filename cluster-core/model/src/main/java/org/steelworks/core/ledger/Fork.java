@@ -4,11 +4,11 @@ import java.util.List;
 import java.util.stream.Collectors;
 
 /**
- * The place where a run left its parent, as its ledger records it.
+ * The point at which a run branched from its parent, as recorded in its ledger.
  *
  * @param parent the parent's folder at that time
  * @param step the last step that both runs share
- * @param changes the recipe keys that differ after that step, and unchanged ones that they depend on
+ * @param changes the recipe keys that differ after that step, and unchanged keys that they depend on
  */
 public record Fork(String parent, long step, List<Change> changes) {
 
@@ -25,7 +25,7 @@ public record Fork(String parent, long step, List<Change> changes) {
         changes = List.copyOf(changes);
     }
 
-    /** The parent, the step and the changes, for people. */
+    /** Returns a user-facing description of the parent, the step and the changes. */
     public String sentence() {
         return "forked from " + parent + " after step " + step
                 + (changes.isEmpty()

@@ -7,37 +7,36 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Which set of a mixture each sample of a run comes from while the weights stay: a function of them and the sample index
- * alone, with random access in constant memory and time proportional to the number of sets. Immutable, safe for any thread.
+ * Assigns each sample of a run to a shard set, for fixed weights. The result depends only on the weights and the sample
+ * index. Random access takes constant memory, and time linear in the number of sets. Immutable and thread-safe.
  *
- * <p>Let w₀ … wₖ₋₁ be the weights as whole numbers without a common divisor and Tᵢ = wᵢ + … + wₖ₋₁. The sets are split off
- * one after the other: of the first n₀ = n samples of a run, set 0 has c₀ = ⌈n₀·w₀ / T₀⌉, and of the n₁ = n₀ - c₀ that
- * are left, set 1 has c₁ = ⌈n₁·w₁ / T₁⌉, and so on; the last set has the rest. Sample n belongs to the set whose
- * count grows from n to n + 1, and that set's count at n is the sample's index within the set.
+ * <p>Let w₀ … wₖ₋₁ be the weights as coprime integers and Tᵢ = wᵢ + … + wₖ₋₁. The sets take their shares in turn. Of
+ * the first n₀ = n samples, set 0 gets c₀ = ⌈n₀·w₀ / T₀⌉. Of the remaining n₁ = n₀ - c₀, set 1 gets c₁ = ⌈n₁·w₁ / T₁⌉,
+ * and so on. The last set gets the rest. Sample n belongs to the set whose count grows from n to n + 1, and that set's
+ * count at n is the sample's index within the set.
  *
- * <p>Whatever T₀ consecutive samples of a run one takes, set i has exactly wᵢ of them; and after any number of
- * samples each set's count is less than k away from its exact share (less than one with two sets). A set of weight 0 has
- * none of them.
+ * <p>In any window of T₀ consecutive samples, set i has exactly wᵢ. After any number of samples, each set's count
+ * differs from its exact share by less than k (less than 1 with two sets). A set of weight 0 gets no samples.
  */
 public final class Mixture {
-    /** A double keeps this many decimal digits of a recipe's number, whichever they are. */
+    /** A double preserves any decimal number with this many significant digits. */
     private static final MathContext DIGITS = new MathContext(15);
 
     private static final int SUM_BITS = 62;
 
     private final BigInteger[] weights;
-    /** What the sets from i on weigh. */
+    /** Suffix sums: the total weight of sets i and later. */
     private final BigInteger[] totals;
 
     /**
-     * Where a sample comes from.
+     * The source of a sample.
      *
-     * @param set number of the set, from 0
-     * @param sample index of the sample among those of that set, from 0
+     * @param set the index of the set
+     * @param sample the sample's index within that set
      */
     public record Draw(int set, long sample) {}
 
-    /** @param weights one for each set, at least 0 each and not all 0, with a sum of at most 62 bits */
+    /** @param weights one non-negative weight per set. The sum must be positive and fit in 62 bits */
     public Mixture(List<Long> weights) {
         int sets = weights.size();
         this.weights = new BigInteger[sets];
@@ -60,11 +59,11 @@ public final class Mixture {
     }
 
     /**
-     * Weights as a user gives them, taken to 15 significant decimal digits, as whole numbers in the same proportion without
-     * a common divisor; the sole weight of one set is 1.
+     * Rounds user-supplied weights to 15 significant digits and converts them to coprime integers in the same
+     * proportion. A single weight becomes 1.
      *
-     * @throws IllegalArgumentException when a weight is not a finite number of at least 0, when all are 0, or when the whole
-     *     numbers get too large
+     * @throws IllegalArgumentException if a weight is negative or not finite, if all are 0, or if the integers are too
+     *     large
      */
     public static List<Long> wholeWeights(List<Double> weights) {
         List<BigDecimal> decimals = new ArrayList<>();
@@ -100,7 +99,7 @@ public final class Mixture {
         return reduced;
     }
 
-    /** Where sample {@code sample} of the run, from 0, comes from. */
+    /** Returns the source of the run's sample with this 0-based index. */
     public Draw at(long sample) {
         long rest = sample;
         int set = 0;
@@ -123,7 +122,7 @@ public final class Mixture {
         return share(rest, set);
     }
 
-    /** ⌈rest·wᵢ / Tᵢ⌉; all of the rest for the last set with a weight, nothing for those behind it. */
+    /** Returns ⌈rest·wᵢ / Tᵢ⌉. The last set with a positive weight gets the entire rest, and later sets get nothing. */
     private long share(long rest, int set) {
         if (totals[set].signum() == 0) {
             return 0;

@@ -4,16 +4,16 @@ import java.util.List;
 import java.util.stream.Collectors;
 
 /**
- * Decides whether the samples of a run may be drawn with other weights from some sample on, and what the ledger then is.
- * What was drawn before stays as it is, and each set goes on where it stood.
+ * Decides whether a run's mixture weights may change at a given sample, and computes the new ledger. Earlier samples do
+ * not change, and each set continues from its current position.
  */
 public final class MixtureRule {
     private MixtureRule() {}
 
     /**
-     * Decides on {@code weights}, to count from sample {@code firstSample} on.
+     * Decides whether {@code weights} can apply from sample {@code firstSample} on.
      *
-     * @param weights {@link Mixture#wholeWeights}, one for each set of the ledger
+     * @param weights one per set, from {@link Mixture#wholeWeights}
      */
     public static AppendRule.Decision decide(DataLedger ledger, List<Long> weights, long firstSample) {
         int sets = ledger.sets().size();

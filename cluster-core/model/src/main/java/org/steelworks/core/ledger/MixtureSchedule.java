@@ -3,23 +3,23 @@ package org.steelworks.core.ledger;
 import java.util.List;
 
 /**
- * Which set each sample of a run comes from, through all changes of the weights: a function of them and the sample index
- * alone, with random access in constant memory and time proportional to the number of sets and changes. Immutable, safe
- * for any thread.
+ * Assigns each sample of a run to a shard set, across all weight changes. The result depends only on the weights and
+ * the sample index. Random access takes constant memory, and time linear in the number of sets and changes. Immutable
+ * and thread-safe.
  *
- * <p>From sample a of a change on, sample n of the run is drawn by the {@link Mixture} of its weights as sample n - a of a
- * run of its own; its index within the set is that mixture's count and what the set had delivered by then. So a set's samples
- * have no gap and none comes twice, and what a {@code Mixture} promises of the shares holds from each change on.
+ * <p>After a change at sample a, the run's sample n is sample n - a of a fresh {@link Mixture} with the new weights.
+ * Its index within the set is offset by the number of samples that the set supplied before a. No sample of a set is
+ * skipped or repeated, and the share guarantees of {@code Mixture} hold from each change on.
  */
 public final class MixtureSchedule {
     private final long[] firstSample;
     private final Mixture[] mixtures;
-    /** Samples of each set before each part, by part and set. */
+    /** The samples drawn from each set before each period of constant weights, indexed by period and set. */
     private final long[][] before;
 
     /**
-     * @param weights of the sets from sample 0 on
-     * @param changes in order of their first sample, each of as many weights
+     * @param weights the initial weights
+     * @param changes sorted by first sample, each with one weight per set
      */
     MixtureSchedule(List<Long> weights, List<WeightChange> changes) {
         int parts = 1 + changes.size();
@@ -41,7 +41,7 @@ public final class MixtureSchedule {
         }
     }
 
-    /** Where sample {@code sample} of the run, from 0, comes from. */
+    /** Returns the source of the run's sample with this 0-based index. */
     public Mixture.Draw at(long sample) {
         int part = partOf(sample);
         Mixture.Draw draw = mixtures[part].at(sample - firstSample[part]);

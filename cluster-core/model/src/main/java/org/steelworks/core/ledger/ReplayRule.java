@@ -5,17 +5,17 @@ import java.util.List;
 import org.steelworks.core.digest.Digest128;
 import org.steelworks.core.reason.ReasonCode;
 
-/** Whether a step computed again repeats what the ledger says of it. */
+/** Checks whether a recomputed step matches its ledger entry. */
 public final class ReplayRule {
-    /** The answer and why. */
+    /** The result, with an explanation. */
     public sealed interface Decision {
         String reason();
     }
 
-    /** The replay gave what was recorded. */
+    /** The replay matches the ledger. */
     public record Repeats(String reason) implements Decision {}
 
-    /** The replay gave something else: history and present do not belong together. */
+    /** The replay differs, so the current run does not reproduce the recorded history. */
     public record Differs(long step, String what) implements Decision {
         @Override
         public String reason() {
@@ -25,7 +25,7 @@ public final class ReplayRule {
 
     private ReplayRule() {}
 
-    /** Compares every field; weights only where both records carry their digest. */
+    /** Compares all fields. Weight digests are compared only if both records have one. */
     public static Decision decide(StepRecord recorded, StepRecord replayed) {
         List<String> differences = new ArrayList<>();
         compare(differences, "step", recorded.step(), replayed.step());
@@ -51,7 +51,9 @@ public final class ReplayRule {
         return new Differs(recorded.step(), String.join("; ", differences));
     }
 
-    /** Equal answers with other rewards have one cause. */
+    /**
+     * Compares answer digests. Equal answers with different rewards can only mean a nondeterministic reward function.
+     */
     private static void compareAnswers(List<String> differences, Digest128 recorded, Digest128 replayed) {
         boolean same = recorded.high() == replayed.high();
         if (same && recorded.low() != replayed.low()) {

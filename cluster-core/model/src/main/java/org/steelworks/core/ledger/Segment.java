@@ -3,16 +3,16 @@ package org.steelworks.core.ledger;
 import java.util.List;
 
 /**
- * A stretch of a shard set's samples that one permutation key orders. It ends where the next segment begins.
+ * A range of a shard set's samples that is shuffled with one permutation key. It ends where the next segment begins.
  *
- * <p>Its first pass holds the {@code carried} samples that the previous segment had still to deliver in the pass that
- * was cut short, followed by the blocks of its own shards, all of them permuted together. Later passes hold every
- * block of every segment of the set up to this one.
+ * <p>Its first pass (epoch) shuffles together the {@code carried} samples left over from the previous segment's
+ * interrupted pass and, after them, the blocks of its own shards. Later passes cover all blocks of this and all earlier
+ * segments of the set.
  *
- * @param firstSample index at which the segment begins among the samples of its set, from 0
- * @param carried samples taken over from the pass that the previous segment was in; 0 in the first segment
- * @param key keys the permutation together with the run's seed; unique in a ledger
- * @param shards the shards that came with this segment, in order; at least one
+ * @param firstSample the 0-based index, within its set, of the segment's first sample
+ * @param carried the number of samples left over from the previous segment's pass, or 0 for the first segment
+ * @param key seeds the permutation together with the run's seed. Unique within a ledger
+ * @param shards the shards that this segment adds, in order. Never empty
  */
 public record Segment(long firstSample, long carried, long key, List<ShardEntry> shards) {
 
@@ -27,12 +27,12 @@ public record Segment(long firstSample, long carried, long key, List<ShardEntry>
         shards = List.copyOf(shards);
     }
 
-    /** Blocks of its own shards. */
+    /** Returns the number of blocks in the shards that this segment adds. */
     public long ownBlocks() {
         return shards.stream().mapToLong(ShardEntry::blocks).reduce(0L, Math::addExact);
     }
 
-    /** Samples of its first pass. */
+    /** Returns the number of samples in the first pass. */
     public long firstPass() {
         return Math.addExact(carried, ownBlocks());
     }

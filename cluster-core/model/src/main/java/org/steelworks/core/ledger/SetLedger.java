@@ -4,11 +4,11 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What the data ledger knows of one shard set: its first weight in the mixture and the ordered list of its segments. Samples
- * are counted within the set: they are the run's where the ledger has one set. Immutable.
+ * The data ledger's entry for one shard set: its initial mixture weight and its segments. Sample indices are relative
+ * to the set, and equal the run's if there is only one set. Immutable.
  *
- * @param weight share of the run's samples from its beginning on, relative to those of the other sets; at least 1
- * @param segments in order of their first sample; none before the run has data
+ * @param weight the initial relative weight, at least 1
+ * @param segments sorted by first sample. Empty until the run has data
  */
 public record SetLedger(long weight, List<Segment> segments) {
 
@@ -37,21 +37,21 @@ public record SetLedger(long weight, List<Segment> segments) {
         }
     }
 
-    /** This set with one more segment at its end. */
+    /** Returns a copy with a segment appended. */
     public SetLedger with(Segment segment) {
         List<Segment> longer = new ArrayList<>(segments);
         longer.add(segment);
         return new SetLedger(weight, longer);
     }
 
-    /** Blocks of all segments. */
+    /** Returns the total number of blocks. */
     public long blocks() {
         return blocks(segments);
     }
 
     /**
-     * Samples that the last segment has still to deliver in the pass that sample {@code nextSample} of the set belongs
-     * to; 0 when a pass has just ended, the whole first pass when the segment has not begun.
+     * Returns the number of samples left in the last segment's current pass, at the set's sample {@code nextSample}.
+     * This is 0 if a pass has just ended, and the whole first pass if the segment has not begun.
      */
     public long restOfPass(long nextSample) {
         return restOfPass(segments, nextSample);

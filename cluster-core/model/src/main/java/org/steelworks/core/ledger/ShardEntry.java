@@ -3,10 +3,10 @@ package org.steelworks.core.ledger;
 import java.util.regex.Pattern;
 
 /**
- * One shard as the data ledger knows it: by content, never by path.
+ * A shard in the data ledger, identified by content rather than by path.
  *
- * @param sha256 SHA-256 of the whole shard file, 64 lower-case hex digits
- * @param blocks how many of its blocks are samples, from block 0 on; at least 1
+ * @param sha256 the SHA-256 of the whole file, as 64 lower-case hex digits
+ * @param blocks the number of leading blocks that are used as samples, at least 1
  */
 public record ShardEntry(String sha256, long blocks) {
 

@@ -4,16 +4,17 @@ import org.steelworks.core.digest.Digest128;
 import org.steelworks.core.spec.Keyed;
 
 /**
- * One line of the step ledger: what a stable step computed. A function of recipe, data and step alone: no time, worker
- * or generation.
+ * One line of the step ledger: the result of a stable step. It depends only on the recipe, data and step, and has no
+ * time, worker or generation.
  *
- * @param step from 1
- * @param outcome whether the optimizer changed the weights
- * @param gradient digest of the reduced gradient over all buckets in order
- * @param weights digest of the weights after the step, or null where this step has none (it is taken every n steps)
- * @param firstSample first sample index of the step
- * @param endSample first sample index behind the step
- * @param answers digest of the answers that the model wrote, in its first half, and of their rewards; null where it writes none
+ * @param step the step number, from 1
+ * @param outcome whether the optimizer updated the weights
+ * @param gradient the digest of the reduced gradient, over all buckets in order
+ * @param weights the digest of the weights after the step, or null if none was due at this step
+ * @param firstSample the step's first sample index
+ * @param endSample the step's end sample index, exclusive
+ * @param answers a digest of the generated answers (first half) and their rewards (second half), or null if the run
+ *     generates none
  */
 public record StepRecord(
         long step,
@@ -24,7 +25,7 @@ public record StepRecord(
         long endSample,
         Digest128 answers) {
 
-    /** What became of a step. */
+    /** Whether a step's update was applied. */
     public enum Outcome implements Keyed {
         APPLIED,
         SKIPPED

@@ -3,11 +3,11 @@ package org.steelworks.core.ledger;
 import java.util.List;
 
 /**
- * Weights that the samples of a run are drawn with from one of them on. The draw is counted from there, and each set goes
- * on in its own order where it stood.
+ * New mixture weights that apply from a given sample on. The mixing pattern restarts there, and each set continues from
+ * its current position.
  *
- * @param firstSample index of the run's first sample that is drawn with them, from 0
- * @param weights whole numbers, one for each set, as {@link Mixture} takes them; a set with the weight 0 rests
+ * @param firstSample the 0-based index of the run's first sample with these weights
+ * @param weights one integer per set, as for {@link Mixture}. A weight of 0 pauses a set
  */
 public record WeightChange(long firstSample, List<Long> weights) {
     public WeightChange {

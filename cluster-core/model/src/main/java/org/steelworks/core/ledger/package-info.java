@@ -1,2 +1,5 @@
-/** Which data a run has used and will use: the append-only data ledger and the rule that extends it. Pure. */
+/**
+ * The append-only data ledger, which defines a run's past and future samples, and the rules that extend it. Does no
+ * I/O.
+ */
 package org.steelworks.core.ledger;

@@ -4,13 +4,13 @@ import org.steelworks.core.spec.FeedForwardSpec;
 import org.steelworks.core.spec.ModelSpec;
 
 /**
- * Floating-point operations of the matrix products of training. A backward pass counts twice its forward pass. The embedding
- * is a lookup and counts nothing, causal attention counts half of its square, and an expert of softmoe_v2 or v3 counts its
- * slots, not the tokens. Recomputation is not counted: it does work, not progress.
+ * Counts the FLOPs of the matrix products in training. A backward pass costs twice its forward pass. The embedding
+ * lookup is free, causal attention counts half of the attention matrix, and an expert of softmoe_v2 or v3 is counted
+ * per slot rather than per token. Activation recomputation is not counted, since it does not advance training.
  *
- * <p>The {@code mfu} of a step is this count for its {@code global_batch} sequences, divided by the step's seconds, the
- * number of members and the peak rate of one. Workers measure the peak in the run's precision when they open it
- * ({@code GemmRate}); the largest that a member of the run found counts.
+ * <p>A step's {@code mfu} is this count for {@code global_batch} sequences, divided by the step time, the number of
+ * members and one member's peak rate. Workers measure the peak in the run's precision when they open the run
+ * ({@code GemmRate}), and the highest measurement is used.
  */
 public final class FlopCount {
     /** A multiplication and an addition, in one forward and two backward products. */
@@ -21,7 +21,7 @@ public final class FlopCount {
 
     private FlopCount() {}
 
-    /** Forward and backward of one sequence of {@code tokens} inputs. */
+    /** Returns the FLOPs of the forward and backward pass for one sequence of {@code tokens} inputs. */
     public static double ofSequence(ModelSpec model, int tokens) {
         ParameterTable trained = ParameterTable.of(model);
         ParameterTable table = trained.base();

@@ -10,27 +10,27 @@ import java.util.TreeMap;
 import org.steelworks.core.spec.LoraSpec;
 
 /**
- * The values of a LoRA adapter, in memory. Nobody changes them.
+ * The weights of a LoRA adapter, in memory. The arrays must not be modified.
  *
- * @param scale the factor of {@code B A}
- * @param modules by the full name of the adapted linear layer
+ * @param scale the factor applied to {@code B A}
+ * @param modules keyed by the full name of the adapted linear layer
  */
 public record LoraAdapter(int rank, float scale, SortedMap<String, LowRank> modules) {
-    /** What follows the name of a linear layer in the name of its matrix A. */
+    /** The suffix that turns a linear layer's name into the name of its matrix A. */
     public static final String A = ".lora_A.weight";
 
-    /** The same for B. */
+    /** The suffix of matrix B. */
     public static final String B = ".lora_B.weight";
 
-    /** A of shape [rank, inputs] and B of shape [outputs, rank], row after row. */
+    /** A of shape [rank, inputs] and B of shape [outputs, rank], both row-major. */
     public record LowRank(float[] a, float[] b) {}
 
-    /** Gives a range of a parameter as little-endian fp32, up to the buffer's limit. */
+    /** Reads a range of a parameter as little-endian fp32, up to the buffer's limit. */
     public interface Source {
         void read(Parameter parameter, long first, ByteBuffer out) throws IOException;
     }
 
-    /** @param table of a model with an adapter */
+    /** Reads the adapter listed in {@code table}, whose model must have one. */
     public static LoraAdapter read(ParameterTable table, Source source) throws IOException {
         SortedMap<String, LowRank> modules = new TreeMap<>();
         for (Parameter a : table.parameters()) {

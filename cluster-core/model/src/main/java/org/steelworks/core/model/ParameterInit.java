@@ -4,10 +4,10 @@ import java.nio.FloatBuffer;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Initial weights by a counter-based generator keyed by (seed, parameter name): element i of a parameter is the same
- * whatever was drawn before it, so any worker fills any range. Counter blocks go through the SplitMix64 finaliser
- * twice; two uniform numbers of 53 bits give one normal number by Box and Muller's formula, with {@link StrictMath}
- * so that every machine computes the same bits.
+ * Initializes weights with a counter-based generator keyed by seed and parameter name. Each element is independent of
+ * earlier draws, so any worker can fill any range. Counters pass through the SplitMix64 finalizer twice, and the
+ * Box-Muller transform turns two 53-bit uniform numbers into one normal number. {@link StrictMath} makes the result
+ * bit-identical on every machine.
  */
 public final class ParameterInit {
     private static final double UNIT = 0x1.0p-53;

@@ -1,12 +1,12 @@
 package org.steelworks.core.model;
 
 /**
- * The part of a parameter that lies in one flat vector. That is all of it, except for an embedding or head too large for one.
+ * The part of a parameter that is stored in one flat vector. Only an oversized embedding or head has several pieces.
  *
  * @param parameter the whole tensor
- * @param first first element inside the parameter
- * @param vector ordinal of the {@link FlatVector}
- * @param offset first element in that vector
- * @param length elements
+ * @param first the piece's first element within the parameter
+ * @param vector the ordinal of the {@link FlatVector}
+ * @param offset the piece's first element within that vector
+ * @param length the number of elements
  */
 public record ParameterPiece(Parameter parameter, long first, int vector, long offset, long length) {}

@@ -14,12 +14,12 @@ import org.steelworks.core.tensor.AlignedBuffers;
 import org.steelworks.core.tensor.Shape;
 
 /**
- * All parameters of a model with their Hugging Face names and their places in the flat vectors; a function of the
- * {@link ModelSpec} alone. The order inside a vector is that of {@link LayerPart}, in which the kernels split it: query, key and value
- * stand together so that one product computes all three, and so do gate and up.
+ * Lists a model's parameters with their Hugging Face names and their positions in the flat vectors. The layout depends
+ * only on the {@link ModelSpec}. Within a vector, parameters follow the {@link LayerPart} order that the kernels
+ * expect. Query, key and value are adjacent so that one matmul computes all three, and so are gate and up.
  *
- * <p>The table of a model with a LoRA adapter lists only the adapter, so nothing else gets a gradient, a bucket or a place in a
- * checkpoint. The frozen parameters are in {@link #base}.
+ * <p>For a model with a LoRA adapter, the table lists only the adapter, so nothing else gets gradients, buckets or
+ * checkpoint entries. The frozen parameters are in {@link #base}.
  */
 public final class ParameterTable {
     /** The fp32 elements that one buffer holds: just under 2 GiB. */
@@ -45,7 +45,10 @@ public final class ParameterTable {
         return of(spec, MAX_VECTOR_ELEMENTS);
     }
 
-    /** The same with another limit above which the embedding and the head are cut, so that small models can be tested cut. */
+    /**
+     * Builds the table with a custom size above which the embedding and head are split, so that tests can split small
+     * models.
+     */
     public static ParameterTable of(ModelSpec spec, long maxVectorElements) {
         ParameterTable table = new ParameterTable(spec, maxVectorElements);
         if (spec.hasLora()) {
@@ -66,7 +69,7 @@ public final class ParameterTable {
         return spec;
     }
 
-    /** The table of the model without its adapter; this one where it has none. */
+    /** Returns the table of the model without its adapter, or this table if there is no adapter. */
     public ParameterTable base() {
         return base;
     }
@@ -86,7 +89,7 @@ public final class ParameterTable {
         return vectors().stream().mapToLong(FlatVector::length).max().orElse(0);
     }
 
-    /** The first vector of a section and kind, or null where the section has none of that kind. */
+    /** Returns the first vector of a section and kind, or null if there is none. */
     public FlatVector vector(int section, VectorKind kind) {
         for (FlatVector vector : vectors) {
             if (vector.section() == section && vector.kind() == kind) {
@@ -101,7 +104,7 @@ public final class ParameterTable {
         return List.copyOf(parameters);
     }
 
-    /** Where the parameters lie, in order of vector and offset. */
+    /** Returns the pieces of all parameters, ordered by vector and offset. */
     public List<ParameterPiece> pieces() {
         return List.copyOf(pieces);
     }
@@ -111,7 +114,7 @@ public final class ParameterTable {
         return byName.get(name);
     }
 
-    /** Elements of a part of each decoder layer; 0 where the model lacks it. */
+    /** Returns the number of elements that a part has in each decoder layer, or 0 if the model lacks it. */
     public long length(LayerPart part) {
         return partLengths.getOrDefault(part, 0L);
     }
@@ -182,7 +185,10 @@ public final class ParameterTable {
         }
     }
 
-    /** Equal matrices of all experts stand together: one product, or one batched product, computes them all. */
+    /**
+     * Stores the corresponding matrices of all experts next to each other, so that one plain or batched matmul computes
+     * them all.
+     */
     private void addFeedForward(Section section, String prefix) {
         int d = spec.hiddenSize();
         int inner = spec.feedForward().innerSize();
@@ -215,7 +221,10 @@ public final class ParameterTable {
         }
     }
 
-    /** Initial values of the original: score keeps deviation 1, phi 1 / sqrt(d), the scale 1. */
+    /**
+     * Uses Steel-LLM's initialization: standard deviation 1 for score, 1 / sqrt(d) for phi, and the constant 1 for
+     * scale.
+     */
     private void addMixture(Section section, String prefix) {
         int d = spec.hiddenSize();
         int experts = spec.feedForward().experts();
@@ -307,7 +316,10 @@ public final class ParameterTable {
             vectors.add(new FlatVector(ordinal, section, kind, offset));
         }
 
-        /** Blocks of whole rows, of at most half the limit. Bits and stored checkpoints depend on this cut. */
+        /**
+         * Splits a matrix into blocks of whole rows, each at most half the limit. Bit-exact results and stored
+         * checkpoints depend on this split.
+         */
         private void layOutInBlocks(VectorKind kind, Entry matrix) {
             Parameter parameter = register(matrix, 0);
             long width = matrix.shape.extent(1);
@@ -319,7 +331,7 @@ public final class ParameterTable {
             }
         }
 
-        /** A parameter that starts in the next vector. */
+        /** Registers a parameter that starts in the next vector. */
         private Parameter register(Entry entry, long offset) {
             Parameter parameter = new Parameter(entry.name, entry.shape, vectors.size(), offset, entry.init);
             parameters.add(parameter);

@@ -1,9 +1,12 @@
 package org.steelworks.core.model;
 
-/** The two flat vectors of a section: what mixed precision computes in bf16, and what it leaves in fp32. */
+/**
+ * The two kinds of flat vector in a section: parameters that mixed precision casts to bf16, and those that stay in
+ * fp32.
+ */
 public enum VectorKind {
     /** Weights and biases of matrix products. */
     MATMUL,
-    /** Gains, embedding rows, phi, scale: whatever autocast leaves in fp32. */
+    /** Parameters that autocast leaves in fp32: norm gains, embeddings, phi and scale. */
     FP32
 }

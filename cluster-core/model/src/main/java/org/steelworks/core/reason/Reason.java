@@ -10,15 +10,15 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Why something happened. Programs decide on the code, never on the sentence.
+ * A structured explanation of why something happened. Code must branch on {@code code}, never on the rendered text.
  *
  * @param code the key of a {@link ReasonCode}
  * @param literal the text of a {@link #plain} reason, otherwise empty
- * @param arguments what fills the placeholders of the code's sentence
- * @param details further facts for a reader who wants the internals
+ * @param arguments the values for the placeholders in the code's message
+ * @param details additional technical details
  */
 public record Reason(String code, String literal, List<Reason> arguments, List<Reason> details) {
-    /** There is nothing to say. */
+    /** The empty reason. */
     public static final Reason NONE = plain("");
 
     private static final Pattern PLACEHOLDER = Pattern.compile("\\{(\\d)(?::([a-z ]+))?}");
@@ -30,24 +30,24 @@ public record Reason(String code, String literal, List<Reason> arguments, List<R
         details = List.copyOf(details);
     }
 
-    /** A text that is the same in all languages: a name, a number, or the message of an exception. */
+    /** Wraps text that is not translated: a name, a number, or an exception's message. */
     public static Reason plain(String text) {
         return new Reason(ReasonCode.TEXT.key(), String.valueOf(text), List.of(), List.of());
     }
 
-    /** Several reasons of equal rank, without those that are empty. */
+    /** Combines reasons into a list, skipping empty ones. */
     public static Reason all(List<Reason> reasons) {
         List<Reason> given =
                 reasons.stream().filter(reason -> !reason.isEmpty()).toList();
         return given.isEmpty() ? NONE : given.size() == 1 ? given.get(0) : ReasonCode.LIST.of(given.toArray());
     }
 
-    /** This reason and then another one of equal rank. */
+    /** Combines this reason and another into a list. */
     public Reason and(Reason other) {
         return all(List.of(this, other));
     }
 
-    /** The same with one more detail, unless it is empty or there already. */
+    /** Returns a copy with the detail appended, unless the detail is empty or already present. */
     public Reason with(Reason detail) {
         return detail.isEmpty() || details.contains(detail)
                 ? this
@@ -67,7 +67,7 @@ public record Reason(String code, String literal, List<Reason> arguments, List<R
         return equals(NONE);
     }
 
-    /** The same without details, also in its arguments. */
+    /** Returns a copy with all details removed, including those of the arguments. */
     public Reason summary() {
         return new Reason(code, literal, arguments.stream().map(Reason::summary).toList(), List.of());
     }

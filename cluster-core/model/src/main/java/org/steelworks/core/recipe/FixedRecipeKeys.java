@@ -12,21 +12,21 @@ import org.steelworks.core.spec.DataSpec.ShardSource;
 import org.steelworks.core.spec.RunKind;
 
 /**
- * The settings of a recipe that must stay as they are while its run goes on: all but {@code checkpoint}, {@code cluster}
- * and where files lie. The thread count of a worker is one of them, because it is part of the fingerprint. What lies in
- * the files is not compared here: the recipe's digest and the step ledger do that.
+ * The recipe settings that must not change during a run: all except {@code checkpoint}, {@code cluster} and file
+ * locations. The worker thread count is included because it is part of the fingerprint. File contents are checked by
+ * the recipe digest and the step ledger, not here.
  *
- * @param values text by dotted key, sorted
+ * @param values the text of each setting, sorted by dotted key
  */
 public record FixedRecipeKeys(Map<String, String> values) {
     private static final String STEPS = "train.steps";
-    /** Threads of a worker's kernels. */
+    /** The key for the number of threads that a worker's kernels use. */
     public static final String THREADS = "cluster.threads_per_worker";
 
     private static final String INIT = "model.init";
     private static final String GIVEN = "given";
     private static final String SETS = "data.train";
-    /** Folders and files: only whether they are given counts. Of a starting model on a hub, the commit counts too. */
+    /** Path keys, for which only presence is compared. For a starting model on a hub, the commit is compared too. */
     private static final Set<String> PLACES = Set.of(
             "model.config",
             "model.init",
@@ -36,7 +36,7 @@ public record FixedRecipeKeys(Map<String, String> values) {
             "prepare.recipe",
             "eval.model",
             "eval.data");
-    /** Neither weights nor samples depend on them. */
+    /** Keys that affect neither weights nor samples. */
     private static final Set<String> IDLE = Set.of("model.tokenizer", "prepare.trace", "prepare.trace_sample");
 
     public FixedRecipeKeys {
@@ -70,7 +70,7 @@ public record FixedRecipeKeys(Map<String, String> values) {
         return setting.text();
     }
 
-    /** One sentence for each key that differs from those of the {@code run}, in order of the keys; empty for none. */
+    /** Describes each key whose value differs from that of {@code run}, sorted by key. */
     public List<String> differences(FixedRecipeKeys run) {
         Set<String> keys = new TreeSet<>(values.keySet());
         keys.addAll(run.values.keySet());

@@ -22,8 +22,9 @@ import org.steelworks.core.s3.S3Url;
 import org.steelworks.core.spec.ModelSpec;
 
 /**
- * The copies that a run keeps of its starting model, its model configuration and its tokenizer. Once the run has begun, they replace
- * the originals. The text of its recipe still names the originals, so it holds no path of the run's own folder. Blocks on the disk.
+ * A run's own copies of its starting model, model configuration and tokenizer. Once the run has begun, it reads these
+ * instead of the source files. Its recipe still names the source files, so it contains no path into the run folder.
+ * Does blocking disk I/O.
  */
 public final class KeptInputs {
     /** The folder with the starting weights. */
@@ -119,7 +120,7 @@ public final class KeptInputs {
     private void apply() throws IOException {
         boolean tunes = values.kind().tunes();
         if (tunes && !Files.exists(run.resolve("examples/rows.json"))) {
-            // lost rows are encoded again from the originals
+            // Missing rows must be re-encoded from the source files.
             return;
         }
         String key = tunes ? INIT : "model.config";
@@ -133,7 +134,7 @@ public final class KeptInputs {
             start(run).ifPresent(copy -> use(INIT, copy));
         }
         tokenizer(run).ifPresent(copy -> use("model.tokenizer", copy));
-        // the rows hold the reference's values, so it is not looked up
+        // The rows already contain the reference log-probabilities, so the reference model is not looked up.
         use("dpo.reference", recorded.get("dpo.reference"));
     }
 
@@ -143,7 +144,10 @@ public final class KeptInputs {
         }
     }
 
-    /** Whether a key names what the run recorded, or a deleted file of that name in a project that may have moved. */
+    /**
+     * Whether a key has the value that the run recorded. A missing file with the same name also counts, since the
+     * project may have moved.
+     */
     private boolean isUnchanged(String key) {
         Object asked = values.get(key);
         Object known = recorded.get(key);
@@ -160,7 +164,10 @@ public final class KeptInputs {
                                 && Path.of(original).endsWith(path.getFileName()));
     }
 
-    /** Runs of earlier releases have no {@link #CONFIG}, but their checkpoints state the model too. */
+    /**
+     * Finds the run's model configuration. Runs of earlier releases have no {@link #CONFIG}, but their checkpoints also
+     * contain it.
+     */
     private Optional<ModelSpec> model(Path original) throws IOException {
         List<Path> files = new ArrayList<>(List.of(run.resolve(CONFIG)));
         if (original.isAbsolute()) {
@@ -187,7 +194,7 @@ public final class KeptInputs {
             String json = file.endsWith("manifest.json") ? field(file, "model").toString() : smallText(file);
             return Optional.of(ModelConfigReader.read(json, file.toString()));
         } catch (IOException | IllegalArgumentException e) {
-            // another file may state the model, and the recipe digest proves that it is the run's
+            // Another file may have the configuration, and the recipe digest verifies that it matches the run.
             LOG.debug("{} states no model", file, e);
             return Optional.empty();
         }

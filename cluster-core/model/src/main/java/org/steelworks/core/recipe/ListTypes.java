@@ -16,7 +16,7 @@ import org.steelworks.core.recipe.YamlValue.Scalar;
 final class ListTypes {
     private ListTypes() {}
 
-    /** A list of texts, maybe empty. */
+    /** A possibly empty list of strings. */
     record Texts() implements ValueType {
         @Override
         public Object read(YamlValue value, Path folder) throws WrongValue {
@@ -43,7 +43,7 @@ final class ListTypes {
         }
     }
 
-    /** A list of numbers, maybe empty. */
+    /** A possibly empty list of numbers. */
     record Numbers(ValueType element) implements ValueType {
         @Override
         public Object read(YamlValue value, Path folder) throws WrongValue {
@@ -121,7 +121,7 @@ final class ListTypes {
         }
     }
 
-    /** Recipes, each a path or written where it stands; read later, since one depends on those before. */
+    /** A list of recipes, each a path or inline. They are parsed later, because each depends on the earlier ones. */
     record Stages() implements ValueType {
         private static final int MOST = 32;
 

@@ -8,9 +8,9 @@ import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.spec.LoraSpec;
 import org.steelworks.core.spec.ModelSpec;
 
-/** The recipe's section {@code lora}. */
+/** Declares and applies the recipe's {@code lora} section. */
 final class LoraKeys {
-    /** The start of its keys. */
+    /** The prefix of the section's keys. */
     static final String SECTION = "lora.";
 
     private static final String RANK = "lora.rank";
@@ -46,9 +46,9 @@ final class LoraKeys {
     }
 
     /**
-     * The model with the recipe's adapter in place of any that it had. Problems are noted in {@code values}.
+     * Returns the model with the recipe's adapter, replacing any existing one. Problems are recorded in {@code values}.
      *
-     * @param hasWeights whether the run starts from given weights
+     * @param hasWeights whether the run starts from pretrained weights
      */
     static ModelSpec apply(RecipeValues values, ModelSpec model, boolean hasWeights) {
         ModelSpec base = model.base();

@@ -10,7 +10,9 @@ import org.steelworks.core.digest.CanonicalJson;
 import org.steelworks.core.family.ModelFamilies;
 import org.steelworks.core.spec.ModelSpec;
 
-/** The text of a Hugging Face {@code config.json} as {@link ModelSpec} and back. {@link ModelFamilies} knows the keys. */
+/**
+ * Converts between a Hugging Face {@code config.json} and a {@link ModelSpec}. {@link ModelFamilies} defines the keys.
+ */
 public final class ModelConfigReader {
     private static final int MAX_BYTES = 1 << 20;
 
@@ -39,7 +41,7 @@ public final class ModelConfigReader {
         }
     }
 
-    /** The keys that {@link #read} needs, and nothing else: what a checkpoint keeps of its model. */
+    /** Returns exactly the keys that {@link #read} needs. Checkpoints store the model configuration in this form. */
     public static ObjectNode write(ModelSpec spec) {
         return ModelFamilies.of(spec).write(spec);
     }

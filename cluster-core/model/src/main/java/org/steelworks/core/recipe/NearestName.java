@@ -3,11 +3,11 @@ package org.steelworks.core.recipe;
 import java.util.Collection;
 import java.util.Optional;
 
-/** Finds the known name a person most likely meant: Levenshtein distance, at most a third of the length. */
+/** Suggests the closest known name for a typo, by Levenshtein distance. */
 public final class NearestName {
     private NearestName() {}
 
-    /** The nearest of the known names; empty where none is near. */
+    /** Returns the closest known name within a distance of 2 or a third of the typed length, whichever is larger. */
     public static Optional<String> of(String typed, Collection<String> known) {
         return within(Math.max(2, typed.length() / 3), typed, known);
     }

@@ -5,30 +5,32 @@ import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Names characters that look like a space and that YAML does not accept as one. They come from editors and web pages. */
+/**
+ * Identifies characters that look like a space but are not one in YAML. They typically come from editors and web pages.
+ */
 final class OddSpaces {
     static final String HINT = "Replace it with ordinary spaces";
 
     private static final String ODD = "([\\t\\u00A0\\u2000-\\u200B\\u202F\\u3000])";
     private static final Pattern ANYWHERE = Pattern.compile(ODD);
-    /** In the indentation, or after a dash or a key's colon. */
+    /** Matches in the indentation, or after a dash or a key's colon. */
     private static final Pattern IN_STRUCTURE = Pattern.compile("^[ -]*+(?:[\\w.]++: *+)?" + ODD);
 
     private static final Pattern AT_EDGE = Pattern.compile("^" + ODD + "|" + ODD + "$|:" + ODD);
 
     private OddSpaces() {}
 
-    /** The first one in a text, such as {@code a tab}. */
+    /** Describes the first such character in a text, for example {@code a tab}. */
     static Optional<String> in(String text) {
         return first(ANYWHERE, text);
     }
 
-    /** The first one that makes a line's structure invalid. */
+    /** Describes the first such character that breaks a line's structure. */
     static Optional<String> inStructure(String line) {
         return first(IN_STRUCTURE, line);
     }
 
-    /** The first one that became part of a key because it stands where a space belongs. */
+    /** Describes the first such character that was meant as a separator but became part of a key. */
     static Optional<String> inKey(String key) {
         return first(AT_EDGE, key);
     }

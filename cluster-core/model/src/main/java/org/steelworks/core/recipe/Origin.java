@@ -1,14 +1,14 @@
 package org.steelworks.core.recipe;
 
 /**
- * Where a setting's value came from.
+ * The source of a setting's value.
  *
- * @param kind which source won
- * @param detail {@code recipe.yaml:12}, the variable's name, the whole option; the formula of a derived value; empty for
- *     built-in values
+ * @param kind the source that took precedence
+ * @param detail a location such as {@code recipe.yaml:12}, the variable's name, the full option, or the formula of a
+ *     derived value. Empty for built-in values
  */
 public record Origin(Kind kind, String detail) {
-    /** Sources of a value, strongest first. */
+    /** The sources of a value, from highest to lowest precedence. */
     public enum Kind {
         OPTION("--set"),
         ENVIRONMENT("environment"),

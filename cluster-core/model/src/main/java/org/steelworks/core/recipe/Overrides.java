@@ -6,11 +6,11 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * What stands above the recipe file.
+ * Settings that override the recipe file.
  *
- * @param options {@code a.b=c} as given to {@code --set}; the last one of a key wins, values are YAML
- * @param environment variables; those named {@code STEEL_SECTION__KEY} count, so {@code STEEL_TRAIN__STEPS} sets
- *     {@code train.steps}
+ * @param options {@code a.b=c} pairs from {@code --set}. Values are YAML, and the last value of a key wins
+ * @param environment the environment variables. Only names like {@code STEEL_SECTION__KEY} are used, so
+ *     {@code STEEL_TRAIN__STEPS} sets {@code train.steps}
  */
 public record Overrides(List<String> options, Map<String, String> environment) {
     public Overrides {
@@ -18,7 +18,10 @@ public record Overrides(List<String> options, Map<String, String> environment) {
         environment = Map.copyOf(environment);
     }
 
-    /** What is for a pipeline's stage, counted from 1: {@code stages.2.train.steps=10} sets {@code train.steps} of the second. */
+    /**
+     * Returns the overrides of one pipeline stage, numbered from 1. For example, {@code stages.2.train.steps=10} sets
+     * {@code train.steps} in the second stage.
+     */
     Overrides ofStage(int number) {
         String option = option(number);
         String variable = variable(number);
@@ -36,7 +39,7 @@ public record Overrides(List<String> options, Map<String, String> environment) {
         return new Overrides(stageOptions, stageVariables);
     }
 
-    /** What is for none of so many stages. */
+    /** Returns a copy without the overrides of stages 1 to {@code stages}. */
     Overrides without(int stages) {
         List<String> others = new ArrayList<>(options);
         Map<String, String> variables = new HashMap<>(environment);
@@ -57,7 +60,7 @@ public record Overrides(List<String> options, Map<String, String> environment) {
         return "STEEL_STAGES__" + stage + "__";
     }
 
-    /** The file alone. */
+    /** Returns an empty set of overrides. */
     public static Overrides none() {
         return new Overrides(List.of(), Map.of());
     }

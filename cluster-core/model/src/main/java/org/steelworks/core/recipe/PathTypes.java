@@ -26,7 +26,7 @@ import org.steelworks.core.spec.PrepareSpec;
 final class PathTypes {
     private PathTypes() {}
 
-    /** A path, maybe null; {@code words} are taken as they are. */
+    /** A path, optionally nullable. The keywords in {@code words} are not resolved as paths. */
     record PathText(boolean nullable, List<String> words) implements ValueType {
         @Override
         public Object read(YamlValue value, Path folder) throws WrongValue {
@@ -68,7 +68,7 @@ final class PathTypes {
         }
     }
 
-    /** A path, or else a {@link HubName}, of which {@code part} is needed. */
+    /** A local path or a {@link HubName}. {@code part} is the part of a hub model that is needed. */
     record ModelText(boolean nullable, HubPart part) implements ValueType {
         @Override
         public Object read(YamlValue value, Path folder) throws WrongValue {
@@ -130,7 +130,7 @@ final class PathTypes {
         }
     }
 
-    /** A program with its arguments, maybe empty; what names a file in the recipe's folder is that file from anywhere. */
+    /** A possibly empty command line. Words that name a file in the recipe's folder become absolute paths. */
     record Command() implements ValueType {
         private static final Texts WORDS = new Texts();
 
@@ -168,7 +168,7 @@ final class PathTypes {
         }
     }
 
-    /** The operators of a cleaning run. */
+    /** Returns the type of a preprocessing job's operator recipe: a built-in name or a path. */
     static ValueType operators() {
         return new PathText(false, PrepareSpec.BUILT_IN);
     }

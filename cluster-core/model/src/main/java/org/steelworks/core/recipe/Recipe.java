@@ -11,12 +11,11 @@ import org.steelworks.core.spec.RunSpec;
 import org.steelworks.core.spec.VerificationSpec;
 
 /**
- * A recipe as read: the run it asks for, and every setting with its origin.
+ * A parsed recipe: the run that it specifies, and every setting with its origin.
  *
- * @param spec the run
- * @param settings all keys of its kind, in the order of a recipe, paths absolute
- * @param stages of a pipeline, in their order; empty for other kinds. All but the first begin
- *     with the model of the stage before: their runs have no such model yet, and their texts name none
+ * @param settings all keys of the run kind, in declaration order, with absolute paths
+ * @param stages a pipeline's stages in order, or empty for other kinds. Later stages start from the previous stage's
+ *     model, so neither their specs nor their settings name a starting model
  */
 public record Recipe(RunSpec spec, List<Setting> settings, List<Recipe> stages) {
     private static final Pattern LINE = Pattern.compile("(?m)^(?=.)");
@@ -51,7 +50,9 @@ public record Recipe(RunSpec spec, List<Setting> settings, List<Recipe> stages) 
         return type.cast(spec);
     }
 
-    /** The hub models that it and its stages name, pinned. Its {@link #spec} has their folders in the cache. */
+    /**
+     * Returns the pinned hub models of the recipe and its stages. {@link #spec} refers to their folders in the cache.
+     */
     public List<HubUse> hubModels() {
         return Stream.concat(
                         settings.stream().map(Setting::hub).filter(Objects::nonNull),
@@ -59,22 +60,22 @@ public record Recipe(RunSpec spec, List<Setting> settings, List<Recipe> stages) 
                 .toList();
     }
 
-    /** The text of {@code recipe.resolved.yaml}: the keys written out; reading it gives the same run. */
+    /** Returns the text of {@code recipe.resolved.yaml}, with defaults filled in. Reading it gives the same run. */
     public String resolvedYaml() {
         return yaml(false, false);
     }
 
-    /** The same with the origin of every value behind it, as {@code config print} shows it. */
+    /** Returns all keys as YAML with each value's origin in a comment, as {@code config print} shows them. */
     public String withOrigins() {
         return yaml(true, true);
     }
 
-    /** The lines of {@link #resolvedYaml}, each with its origin. Unlike {@link #withOrigins}, it has no further keys. */
+    /** Returns {@link #resolvedYaml} with each value's origin. Unlike {@link #withOrigins}, it adds no keys. */
     public String resolvedWithOrigins() {
         return yaml(true, false);
     }
 
-    /** Where a key was given, as an error names it. */
+    /** Returns the location at which a key was set, for error messages. */
     public String place(String key) {
         return settings.stream()
                 .filter(setting -> setting.key().equals(key))

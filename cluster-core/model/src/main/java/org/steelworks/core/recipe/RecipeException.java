@@ -3,7 +3,7 @@ package org.steelworks.core.recipe;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** A recipe was refused; carries everything that is wrong with it, one line each in the message. */
+/** Thrown for an invalid recipe. It carries all problems, and its message has one line for each. */
 public final class RecipeException extends RuntimeException {
     private final transient List<RecipeProblem> problems;
 
@@ -12,7 +12,7 @@ public final class RecipeException extends RuntimeException {
         this.problems = List.copyOf(problems);
     }
 
-    /** What is wrong, in the order of the recipe; at least one. */
+    /** Returns the problems in recipe order. Never empty. */
     public List<RecipeProblem> problems() {
         return problems;
     }

@@ -4,17 +4,16 @@ import java.util.Set;
 import org.steelworks.core.spec.RunKind;
 
 /**
- * One key of a recipe.
+ * The declaration of a recipe key.
  *
- * @param path dotted
- * @param type what it takes
- * @param fallback value where the recipe says nothing: none, built in or derived
- * @param kinds of run that read it
- * @param description one sentence for people and editors
+ * @param path the dotted key
+ * @param fallback the default if the key is not set: none, built-in or derived
+ * @param kinds the run kinds that read the key
+ * @param description the help text for the manual and for editors
  */
 record RecipeKey(String path, ValueType type, Fallback fallback, Set<RunKind> kinds, String description) {
 
-    /** What holds where a recipe says nothing. */
+    /** The default of a key that a recipe does not set. */
     record Fallback(boolean required, boolean derived, Object value) {
         static Fallback mustBeGiven() {
             return new Fallback(true, false, null);

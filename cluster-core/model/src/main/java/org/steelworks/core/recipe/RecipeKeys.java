@@ -14,8 +14,8 @@ import org.steelworks.core.spec.FieldRole;
 import org.steelworks.core.spec.RunKind;
 
 /**
- * All keys of a recipe with their types and built-in values: the only place that knows them. Built-in values are those
- * of the original's pretraining where it has one.
+ * The registry of all recipe keys, with their types and defaults. Defaults follow Steel-LLM's pretraining settings if
+ * it has an equivalent.
  */
 final class RecipeKeys {
     static final Set<RunKind> PRETRAINING = EnumSet.of(RunKind.PRETRAIN);
@@ -25,7 +25,7 @@ final class RecipeKeys {
     static final Set<RunKind> DPO = EnumSet.of(RunKind.DPO);
     static final Set<RunKind> GRPO = EnumSet.of(RunKind.GRPO);
     static final Set<RunKind> GIVEN_ROWS = EnumSet.of(RunKind.SFT, RunKind.DPO);
-    /** Those whose loss is the cross-entropy of tokens. */
+    /** The run kinds whose loss is token cross-entropy. */
     static final Set<RunKind> BY_TOKENS = EnumSet.of(RunKind.PRETRAIN, RunKind.SFT);
 
     static final Set<RunKind> CLEANING = EnumSet.of(RunKind.PREPARE);
@@ -33,10 +33,10 @@ final class RecipeKeys {
     static final Set<RunKind> VERIFYING = EnumSet.of(RunKind.VERIFY);
     private static final Set<RunKind> PIPELINE = EnumSet.of(RunKind.PIPELINE);
     private static final Set<RunKind> ANY = EnumSet.allOf(RunKind.class);
-    /** Those that have work of their own. */
+    /** The run kinds that use workers directly. */
     static final Set<RunKind> WORKING = EnumSet.complementOf(EnumSet.of(RunKind.PIPELINE));
 
-    /** Those whose workers are as their own recipe says, not as that of another run. */
+    /** The run kinds whose worker settings come from their own recipe rather than from another run's. */
     static final Set<RunKind> STAFFED = EnumSet.complementOf(EnumSet.of(RunKind.PIPELINE, RunKind.VERIFY));
 
     static final ValueType COUNT = new ScalarTypes.Whole(1, Integer.MAX_VALUE);
@@ -53,8 +53,8 @@ final class RecipeKeys {
     static final ValueType TOKENIZER = new PathTypes.ModelText(true, HubPart.TOKENIZER);
 
     /**
-     * Keys that resolved texts from before them lack: they are written out only where somebody gave them, so that the same
-     * recipe has the same text in every build, and a request that is sent again is known for what it is.
+     * Keys that older resolved recipes lack. They are written only if set explicitly, so that a recipe resolves to the
+     * same text in every build and a resent request is recognized as a duplicate.
      */
     private static final Set<String> ONLY_WHERE_GIVEN = Set.of(
             "cluster.other_machines",
@@ -72,10 +72,10 @@ final class RecipeKeys {
             "eval.precision",
             "prepare.skip_operators");
 
-    /** Of a pipeline. */
+    /** The key that lists a pipeline's stages. */
     static final String STAGES = "stages";
 
-    /** A path may stand for several keys, each of other kinds. */
+    /** A path may be declared several times, for different run kinds. */
     private static final List<RecipeKey> KEYS = new ArrayList<>();
 
     static {
@@ -115,36 +115,36 @@ final class RecipeKeys {
         return new ScalarTypes.Choice(Arrays.stream(values).map(key).toList());
     }
 
-    /** All keys in the order of a recipe. */
+    /** Returns all keys in declaration order. */
     static List<RecipeKey> all() {
         return List.copyOf(KEYS);
     }
 
-    /** Whether a resolved text has the key although nobody gave it. */
+    /** Whether a resolved recipe contains the key even if it has its default value. */
     static boolean alwaysWritten(String path) {
         return !ONLY_WHERE_GIVEN.contains(path)
                 && !path.startsWith(FieldRole.SECTION)
                 && !path.startsWith(LoraKeys.SECTION);
     }
 
-    /** Whether a kind has a key of that path. */
+    /** Whether any run kind has this key. */
     static boolean has(String path) {
         return KEYS.stream().anyMatch(key -> key.path().equals(path));
     }
 
-    /** Whether that kind has one. */
+    /** Whether the given run kind has this key. */
     static boolean has(String path, RunKind kind) {
         return KEYS.stream()
                 .anyMatch(key -> key.path().equals(path) && key.kinds().contains(kind));
     }
 
-    /** Whether keys stand below that path. */
+    /** Whether the path has nested keys. */
     static boolean isSection(String path) {
         String prefix = path + ".";
         return KEYS.stream().anyMatch(key -> key.path().startsWith(prefix));
     }
 
-    /** Names that may stand directly in a section; {@code ""} is the recipe itself. */
+    /** Returns the names directly inside a section. {@code ""} is the top level. */
     static Set<String> children(String section) {
         String prefix = section.isEmpty() ? "" : section + ".";
         Set<String> names = new LinkedHashSet<>();
@@ -158,7 +158,10 @@ final class RecipeKeys {
         return names;
     }
 
-    /** What a person meant by an unknown key: a neighbour of nearly that name, or a key of that name elsewhere. */
+    /**
+     * Returns a hint for an unknown key: a similar name in the same section, the same name in another section, or the
+     * section's keys.
+     */
     static String suggestion(String section, String name) {
         String prefix = section.isEmpty() ? "" : section + ".";
         String neighbour = NearestName.of(name, children(section)).orElse(null);

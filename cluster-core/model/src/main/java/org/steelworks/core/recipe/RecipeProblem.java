@@ -1,16 +1,15 @@
 package org.steelworks.core.recipe;
 
 /**
- * One thing wrong with a recipe.
+ * One error in a recipe.
  *
- * @param code which kind of mistake
- * @param place file and line, environment variable or option, such as {@code recipe.yaml:12}
- * @param key dotted key, or empty where the text as a whole is wrong
- * @param what what is wrong and why
- * @param hint what to do
+ * @param place the file and line (such as {@code recipe.yaml:12}), environment variable or option
+ * @param key the dotted key, or empty if the error concerns the whole text
+ * @param what the error and its cause
+ * @param hint how to fix it
  */
 public record RecipeProblem(Code code, String place, String key, String what, String hint) {
-    /** Mistakes in recipes, with the number users can search for. */
+    /** The kinds of recipe error, each with a code that users can search for. */
     public enum Code {
         UNREADABLE("STEEL-1001"),
         SYNTAX("STEEL-1002"),

@@ -27,16 +27,18 @@ import org.steelworks.core.spec.RunKind;
 import org.steelworks.core.spec.RunSpec;
 
 /**
- * Reads recipes, the only parser of them. Strict: unknown keys, wrong types, contradictions and keys of another kind of
- * run are refused, all at once, each with place, key, reason and advice. Precedence of values: {@code --set},
- * environment, file, built-in. Relative paths are resolved against the recipe's folder. A hub name is pinned to a
- * commit, and the run gets the folder that its files have in the cache. Thread-safe.
+ * The only parser of recipes. It is strict: it rejects unknown keys, wrong types, contradictions and keys of another
+ * run kind. Problems are reported together, each with its location, key, cause and a hint.
+ *
+ * <p>Values take precedence in this order: {@code --set}, environment, file, built-in default. Relative paths are
+ * resolved against the recipe's folder. A hub name is pinned to a commit and resolved to its folder in the cache.
+ * Thread-safe.
  */
 public final class RecipeReader {
-    /** Largest recipe: its text must fit into one message between nodes. */
+    /** The maximum size of a recipe. Its text must fit into one message between nodes. */
     public static final int MAX_BYTES = 128 << 10;
 
-    /** A pipeline takes no workers, whatever this says. */
+    /** A placeholder, since a pipeline has no workers of its own. */
     private static final ClusterSpec UNUSED = new ClusterSpec(1, 1, 1, 1, ClusterSpec.OtherMachines.WAIT);
 
     private final Function<Path, ModelSpec> modelConfigs;
@@ -49,17 +51,17 @@ public final class RecipeReader {
     /**
      * Creates a reader.
      *
-     * @param modelConfigs reads a model's {@code config.json}, or what a folder with a model says; throws {@link IllegalArgumentException} or
-     *     {@link UncheckedIOException} with a message for people where it cannot
+     * @param modelConfigs reads a model's configuration from a {@code config.json} or a model folder. On failure it
+     *     throws {@link IllegalArgumentException} or {@link UncheckedIOException} with a user-facing message
      */
     public RecipeReader(Function<Path, ModelSpec> modelConfigs) {
         this(modelConfigs, model -> ExamplesSpec.QWEN);
     }
 
     /**
-     * Creates a reader that looks at chat templates, too.
+     * Creates a reader that also detects chat templates.
      *
-     * @param templates gives the default of {@code data.template} for a starting model
+     * @param templates returns the default of {@code data.template} for a starting model
      */
     public RecipeReader(Function<Path, ModelSpec> modelConfigs, Function<ModelSource, String> templates) {
         this(modelConfigs, templates, HubModels.NONE, (key, model) -> {}, null);
@@ -78,23 +80,25 @@ public final class RecipeReader {
         this.run = run;
     }
 
-    /** The reader for a run that exists: a hub name without a commit takes that of the run's resolved recipe. */
+    /**
+     * Returns a reader for an existing run. A hub name without a commit gets the commit in the run's resolved recipe.
+     */
     public RecipeReader resuming(String resolvedYaml, Path dir) {
         return withHub(hub.keeping(hubNames(resolvedYaml, "recipe of the run", dir)))
                 .forRun(dir);
     }
 
-    /** The same reader with another source of hub models. */
+    /** Returns a copy with another source of hub models. */
     public RecipeReader withHub(HubModels models) {
         return new RecipeReader(modelConfigs, templates, models, s3, run);
     }
 
-    /** The same reader with a source of models in S3. Without one, it finds them only in the cache. */
+    /** Returns a copy that can fetch models from S3. Other readers find such models only in the cache. */
     public RecipeReader withS3(S3Keys.Descriptions models) {
         return new RecipeReader(modelConfigs, templates, hub, models, run);
     }
 
-    /** The reader for a recipe that is outside the folder of its run. */
+    /** Returns a reader for a recipe that is stored outside its run's folder. */
     public RecipeReader forRun(Path dir) {
         return new RecipeReader(modelConfigs, templates, hub, s3, dir);
     }
@@ -112,15 +116,15 @@ public final class RecipeReader {
     /**
      * Reads a recipe's text.
      *
-     * @param name what messages call it
-     * @param folder against which relative paths are resolved
-     * @throws RecipeException when it is refused
+     * @param name the recipe's name in error messages
+     * @param folder the base for relative paths
+     * @throws RecipeException if the recipe is invalid
      */
     public Recipe read(String text, String name, Path folder, Overrides overrides) {
         return TemplateDefault.ofModel(read(parsed(text, name), name, folder, overrides, null), templates);
     }
 
-    /** @param before the model of the stage before, where the recipe is a later stage of a pipeline; else null */
+    /** @param before the previous stage's model if the recipe is a later stage of a pipeline, otherwise null */
     private Recipe read(YamlValue root, String name, Path folder, Overrides overrides, ModelSpec before) {
         RecipeValues values = values(root, name, folder, overrides, before != null);
         RunKind kind = values.kind();
@@ -141,7 +145,6 @@ public final class RecipeReader {
         return new Recipe(spec, values.settings(kind), stages);
     }
 
-    /** Reads all stages. */
     private List<Recipe> stages(RecipeValues values, String name, Path folder, Overrides overrides) {
         List<Recipe> stages = new ArrayList<>();
         ModelSpec before = null;
@@ -154,7 +157,7 @@ public final class RecipeReader {
                 stages.add(read);
                 before = read.spec().kind().trains() ? read.training().model().spec() : before;
             } catch (RecipeException e) {
-                // what later stages begin with depends on this one: they are not looked at
+                // Later stages start from this stage's model, so they cannot be checked.
                 throw ofStage(number, e);
             }
         }
@@ -178,9 +181,10 @@ public final class RecipeReader {
     }
 
     /**
-     * Where a recipe, or each of its training stages, saves, by run folder. Opens no model and asks no hub.
+     * Returns the checkpoint settings of a recipe or of its training stages, keyed by run folder. Does not access
+     * models or the hub.
      *
-     * @throws RecipeException when the text is refused
+     * @throws RecipeException if the recipe is invalid
      */
     public static Map<Path, CheckpointSpec> checkpoints(Path file, Overrides overrides, Path dir) {
         String name = file.toString();
@@ -219,7 +223,7 @@ public final class RecipeReader {
                 .read(source.root(), source.name(), source.folder(), overrides, before);
     }
 
-    /** The parsed text of a recipe, what messages call it, and the folder of its relative paths. */
+    /** A parsed recipe, its name in error messages, and the base for its relative paths. */
     private record Source(YamlValue root, String name, Path folder) {}
 
     private static Source source(YamlValue stage, String name, Path folder) {
@@ -246,9 +250,8 @@ public final class RecipeReader {
     }
 
     /**
-     * The hub names in a recipe and its stages, as they are written. Opens no model and asks no hub.
-     *
-     * @return empty also where the text is refused
+     * Returns the hub names in a recipe and its stages, as written. Does not access models or the hub. Returns an empty
+     * list if the recipe is invalid.
      */
     public List<HubUse> hubNames(String text, String name, Path folder) {
         try {
@@ -298,9 +301,10 @@ public final class RecipeReader {
     }
 
     /**
-     * Reads what a run's resolved recipe says of the fixed keys, without the files that it names: they may be elsewhere now.
+     * Reads the fixed keys of a run's resolved recipe. Does not open the files that it names, since they may have
+     * moved.
      *
-     * @throws RecipeException when the text is refused
+     * @throws RecipeException if the recipe is invalid
      */
     public FixedRecipeKeys fixedKeys(String resolvedYaml, String name, Path folder) {
         RecipeValues values = values(parsed(resolvedYaml, name), name, folder, Overrides.none(), false);
@@ -308,9 +312,9 @@ public final class RecipeReader {
     }
 
     /**
-     * The text of each key of a run's resolved recipe, in the order of a recipe. Opens no file.
+     * Returns the YAML text of each key of a run's resolved recipe, in declaration order. Opens no file.
      *
-     * @throws RecipeException when the text is refused
+     * @throws RecipeException if the recipe is invalid
      */
     public static Map<String, String> texts(String resolvedYaml, String name, Path folder) {
         RecipeValues values = values(parsed(resolvedYaml, name), name, folder, Overrides.none(), false);
@@ -318,19 +322,18 @@ public final class RecipeReader {
     }
 
     /**
-     * What a run's resolved recipe says of its parent; null unless it is a fork. Opens no file.
+     * Returns the fork settings of a run's resolved recipe, or null if the run is not a fork. Opens no file.
      *
-     * @throws RecipeException when the text is refused
+     * @throws RecipeException if the recipe is invalid
      */
     public static ForkSpec fork(String resolvedYaml, String name, Path folder) {
         return TrainingSpecs.fork(values(parsed(resolvedYaml, name), name, folder, Overrides.none(), false));
     }
 
     /**
-     * The tokenizer that a run's resolved recipe names, without looking for it or for any other file.
+     * Returns the tokenizer path of a run's resolved recipe, or null if it names none. Opens no file.
      *
-     * @return a path, or null where the recipe names none
-     * @throws RecipeException when the text is refused
+     * @throws RecipeException if the recipe is invalid
      */
     public String tokenizer(String resolvedYaml, String name, Path folder) {
         Object named = values(parsed(resolvedYaml, name), name, folder, Overrides.none(), false)
@@ -342,10 +345,10 @@ public final class RecipeReader {
     }
 
     /**
-     * The objective of a run of that kind whose recipe says nothing of it but some options.
+     * Returns the default objective of a run kind, with the given options applied.
      *
-     * @param options as of {@link Overrides}
-     * @throws RecipeException when an option is refused
+     * @param options {@code key=value} pairs, as in {@link Overrides}
+     * @throws RecipeException if an option is invalid
      */
     public static ObjectiveSpec objective(RunKind kind, List<String> options) {
         String needed = "kind: " + kind.key()
@@ -361,7 +364,7 @@ public final class RecipeReader {
         return YamlText.parse(text, line -> new Place(Origin.Kind.FILE, name, line));
     }
 
-    /** @param follows whether it begins with the model of a stage before, whatever it would alone */
+    /** @param follows whether the recipe starts from an earlier stage's model instead of the model that it names */
     static RecipeValues values(YamlValue root, String name, Path folder, Overrides overrides, boolean follows) {
         RecipeValues values = new RecipeValues(name);
         values.addFile(root);

@@ -5,7 +5,9 @@ import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.util.List;
 
-/** The JSON Schema (draft 2020-12) of recipes, for editors; made from the same table that {@link RecipeReader} uses. */
+/**
+ * Generates the JSON Schema (draft 2020-12) of recipes for editors, from the key table that {@link RecipeReader} uses.
+ */
 public final class RecipeSchema {
     private RecipeSchema() {}
 
@@ -27,7 +29,9 @@ public final class RecipeSchema {
         return root.toPrettyString() + "\n";
     }
 
-    /** Kinds may mean different values by one key: each is allowed. */
+    /**
+     * Adds a key's schema. If run kinds define the key differently, the definitions are combined with {@code anyOf}.
+     */
     private static void add(ObjectNode properties, RecipeKey key) {
         ObjectNode next = property(key);
         if (!(properties.get(key.name()) instanceof ObjectNode earlier)) {

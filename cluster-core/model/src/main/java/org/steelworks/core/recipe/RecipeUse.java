@@ -6,14 +6,14 @@ import java.util.Optional;
 import org.steelworks.core.hub.HubName;
 import org.steelworks.core.s3.S3Url;
 
-/** Something outside a recipe that one of its keys names. */
+/** An external resource that a recipe key refers to. */
 public sealed interface RecipeUse {
-    /** Dotted. The key of a stage begins with {@code stages.N}. */
+    /** Returns the dotted key. Keys of a pipeline stage begin with {@code stages.N}. */
     String key();
 
-    /** What a job does with a path. */
+    /** How a job uses a path. */
     enum Purpose {
-        /** Reads a file, or the files in a folder. Data nodes may have it where the control node does not. */
+        /** Reads a file, or the files in a folder. The path may exist on data nodes but not on the control node. */
         DATA,
         /** Reads a model, its configuration or its tokenizer. */
         MODEL,
@@ -21,21 +21,21 @@ public sealed interface RecipeUse {
         SCORED_MODEL,
         /** Reads a recipe of cleaning operators, and the models that it names. */
         OPERATORS,
-        /** Computes the steps of a run again, with everything that the run's recipe names. */
+        /** Replays a run's steps, using everything that the run's recipe refers to. */
         VERIFIED_RUN,
         /** The same as {@link #VERIFIED_RUN}, but adds no file to that run. */
         FORKED_RUN,
-        /** Reads checkpoints, and links them into a folder beside theirs while it runs. */
+        /** Reads checkpoints, and links them into a sibling folder while the job runs. */
         HELD_CHECKPOINTS,
         /** Writes into a folder. */
         OUTPUT
     }
 
     /**
-     * A path.
+     * A local path.
      *
      * @param path absolute and normalized
-     * @param hub what the value means if nothing exists at the path
+     * @param hub the hub model to use if the path does not exist
      */
     record File(String key, Purpose purpose, Path path, Optional<HubName> hub) implements RecipeUse {}
 

@@ -13,7 +13,7 @@ import org.steelworks.core.spec.DataSpec.ShardSource;
 import org.steelworks.core.spec.ExamplesSpec;
 import org.steelworks.core.spec.RunKind;
 
-/** Lists the paths and programs that a recipe and its stages name. It opens no file and asks no hub. */
+/** Lists the paths and programs that a recipe and its stages refer to, without accessing files or the hub. */
 public final class RecipeUses {
     /** Every key of type {@link PathTypes.PathText} needs an entry: its type does not say whether it is read or written. */
     private static final Map<String, Purpose> PATHS = Map.of(
@@ -40,10 +40,10 @@ public final class RecipeUses {
     }
 
     /**
-     * The uses in the order of the recipe.
+     * Returns the uses in key declaration order.
      *
-     * @param name what messages call the recipe
-     * @param folder against which relative paths are resolved
+     * @param name the recipe's name in error messages
+     * @param folder the base for relative paths
      * @throws RecipeException if a key is unknown, missing or of the wrong type
      */
     public static List<RecipeUse> of(String text, String name, Path folder, StageFiles files) {

@@ -24,8 +24,8 @@ import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.RunKind;
 
 /**
- * Collects the values of a recipe by dotted key, stronger sources over weaker ones, and turns them into checked values.
- * Gathers all problems; {@link #refuseIfWrong} throws them together.
+ * Collects a recipe's values by dotted key and validates them. Sources with higher precedence override the others.
+ * Problems accumulate until {@link #refuseIfWrong} throws them together.
  */
 final class RecipeValues {
     private static final String VARIABLE_PREFIX = "STEEL_";
@@ -37,7 +37,7 @@ final class RecipeValues {
     private final Set<String> open = new HashSet<>();
     private final Map<String, HubUse> pinned = new HashMap<>();
     private final Map<String, HubException> notOnHub = new HashMap<>();
-    /** What the recipe names, for each key whose value is a run's own copy. */
+    /** The recipe's original value for each key that now points to a local copy. */
     private final Map<String, Object> originals = new HashMap<>();
 
     private final String file;
@@ -137,13 +137,15 @@ final class RecipeValues {
         return RecipeKeys.suggestion(known, missing);
     }
 
-    /** Reads {@code kind}; null, with a problem noted, where it is missing or unknown. */
+    /** Reads {@code kind}. Records a problem and returns null if it is missing or unknown. */
     RunKind kind() {
         RecipeKey key = RecipeKeys.all().get(0);
         return read(key, Path.of("")) instanceof String word ? RunKind.of(word).orElse(null) : null;
     }
 
-    /** The stage before says what that key stands for, not the recipe: it has no value, and is not written out. */
+    /**
+     * Marks a key as supplied by the previous pipeline stage. It has no value and is omitted from the resolved recipe.
+     */
     void leaveOpen(String path) {
         open.add(path);
         YamlValue value = given.get(path);
@@ -156,7 +158,7 @@ final class RecipeValues {
         return open.contains(path);
     }
 
-    /** Reads all keys of a kind and refuses those that it does not read. */
+    /** Reads all keys of a run kind, and rejects keys that belong only to other kinds. */
     void readAll(RunKind kind, Path folder) {
         Set<String> refused = new HashSet<>();
         for (RecipeKey key : RecipeKeys.all()) {
@@ -224,7 +226,10 @@ final class RecipeValues {
         return uses;
     }
 
-    /** Replaces each hub name by its folder in the cache. A name that is not on the hub is a path that is not there yet. */
+    /**
+     * Replaces each hub name with its folder in the cache. A name that is not on the hub is treated as a path that does
+     * not exist yet.
+     */
     void pin(RunKind kind, HubModels hub, Path folder) {
         Map<HubName, HubName> commits = new HashMap<>();
         for (HubUse use : hubNames(kind)) {
@@ -267,7 +272,7 @@ final class RecipeValues {
         keptModel = model;
     }
 
-    /** The model of a run that has begun; null if it must be read from the file that the recipe names. */
+    /** Returns the model stored by an existing run, or null if it must be read from the file that the recipe names. */
     ModelSpec keptModel() {
         return keptModel;
     }
@@ -277,7 +282,7 @@ final class RecipeValues {
         return pinned.containsKey(key);
     }
 
-    /** A problem with a path at which nothing is. */
+    /** Records a problem with a path that does not exist. */
     void missing(String key, String what, String hint) {
         HubException hub = notOnHub.get(key);
         contradiction(
@@ -291,7 +296,7 @@ final class RecipeValues {
         values.putIfAbsent(path, value);
     }
 
-    /** Puts another value in the place of a built-in one. */
+    /** Replaces a key's built-in default. Has no effect if the key is set explicitly. */
     void replaceBuiltIn(String path, Object value) {
         if (!given.containsKey(path)) {
             values.put(path, value);
@@ -302,7 +307,7 @@ final class RecipeValues {
         problems.add(new RecipeProblem(code, place.toString(), key, what, hint));
     }
 
-    /** A problem with a key's value, at the value's place. */
+    /** Records a problem at the location of a key's value. */
     void contradiction(String key, String what, String hint) {
         YamlValue value = given.get(key);
         Place place = value == null ? new Place(Origin.Kind.FILE, file, 1) : value.place();
@@ -319,7 +324,7 @@ final class RecipeValues {
         return values.get(path);
     }
 
-    /** The value as the recipe gives it; null if it does not. */
+    /** Returns a key's raw value, or null if it is not set. */
     YamlValue written(String path) {
         return given.get(path);
     }
@@ -348,7 +353,7 @@ final class RecipeValues {
         return Keyed.find(type, text(path)).orElseThrow();
     }
 
-    /** Resolved keys of a kind in the order of a recipe. */
+    /** Returns the resolved settings of a run kind, in declaration order. */
     List<Setting> settings(RunKind kind) {
         List<Setting> settings = new ArrayList<>();
         for (RecipeKey key : RecipeKeys.all()) {

@@ -13,7 +13,7 @@ public final class S3Keys {
     private static final List<String> MODELS = List.of("model.config", "model.init", "model.tokenizer");
     private static final List<String> DATA = List.of("data.train", "data.validation", "prepare.in");
 
-    /** Downloads what a recipe cannot be read without. */
+    /** Downloads the model metadata that is needed to read a recipe. */
     public interface Descriptions {
         /** Copies a model's configuration and tokenizer, but not its weights. */
         void fetch(String key, S3Url model) throws IOException;
@@ -27,7 +27,7 @@ public final class S3Keys {
         return path && !MODELS.contains(key.path()) && value instanceof String text && S3Url.isUrl(text);
     }
 
-    /** Replaces the URLs that a run has no copy of in its own folder. */
+    /** Replaces S3 URLs with paths in the cache. Keys that already point to a copy in the run folder are unchanged. */
     static void useCopies(RecipeValues values, Descriptions descriptions) {
         S3Cache cache = S3Cache.ofProcess();
         for (String key : MODELS) {

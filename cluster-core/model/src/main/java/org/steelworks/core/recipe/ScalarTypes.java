@@ -82,7 +82,10 @@ final class ScalarTypes {
         }
     }
 
-    /** A finite number of at least {@code min} and below {@code below}; above {@code min} where that is open. */
+    /**
+     * A finite number from {@code min} to {@code below}, exclusive. {@code min} is also excluded if {@code minOpen} is
+     * set.
+     */
     record Decimal(double min, boolean minOpen, double below) implements ValueType {
         @Override
         public Object read(YamlValue value, Path folder) throws WrongValue {
@@ -115,7 +118,7 @@ final class ScalarTypes {
 
     /** {@code true} or {@code false}. */
     record Switch() implements ValueType {
-        /** As YAML has them. */
+        /** The spellings that YAML accepts. */
         private static final Set<String> SPELLINGS = Set.of("true", "True", "TRUE", "false", "False", "FALSE");
 
         @Override

@@ -9,14 +9,15 @@ import org.steelworks.core.hub.HubUse;
 /**
  * One resolved key of a recipe.
  *
- * @param key dotted key
- * @param text value as YAML, relative paths resolved
- * @param origin where it came from
- * @param hub the pinned model where the value is a hub name, else null
- * @param notOnHub why a value that has the form of a hub name was taken as a path that does not exist, else null
+ * @param key the dotted key
+ * @param text the value as YAML, with relative paths resolved
+ * @param origin the source of the value
+ * @param hub the pinned model if the value is a hub name, otherwise null
+ * @param notOnHub the lookup failure if a value that looks like a hub name was treated as a missing path, otherwise
+ *     null
  */
 public record Setting(String key, String text, Origin origin, HubUse hub, HubException notOnHub) {
-    /** One that has nothing to do with a hub. */
+    /** Creates a setting that does not refer to a hub model. */
     public Setting(String key, String text, Origin origin) {
         this(key, text, origin, null, null);
     }

@@ -28,7 +28,7 @@ import org.steelworks.core.spec.Keyed;
 final class SourceTypes {
     private SourceTypes() {}
 
-    /** Folders of shards, none of them twice, with their share of the mixture. */
+    /** A list of distinct shard folders with their mixture weights. */
     record Shards(boolean mayBeEmpty) implements ValueType {
         private static final Decimal WEIGHT = new Decimal(0, true, Double.POSITIVE_INFINITY);
         private static final double DEFAULT_WEIGHT = 1.0;
@@ -86,7 +86,9 @@ final class SourceTypes {
         }
     }
 
-    /** Files and folders of examples, none of them twice; for validation also a share of those for training. */
+    /**
+     * A list of distinct example files or folders. A validation set may instead be a fraction of the training examples.
+     */
     record Examples(boolean forValidation) implements ValueType {
         private static final Decimal SHARE = new Decimal(0, true, 0.5);
         private static final Choice LEARN = new Choice(Keyed.keys(Learn.class));
@@ -178,7 +180,7 @@ final class SourceTypes {
         throw new WrongValue(element.place(), "has the element " + element.described() + " without a path");
     }
 
-    /** The schema of such an element, with its weight. */
+    /** Returns the schema of a list element with a path and a weight. */
     private static ObjectNode weightedPath() {
         ObjectNode entry = typed("object").put("additionalProperties", false);
         entry.putArray("required").add("path");

@@ -9,8 +9,8 @@ import org.steelworks.core.spec.RunSpec;
 import org.steelworks.core.spec.Thinking;
 
 /**
- * The value of {@code data.template} in a recipe that does not give it: that of the starting model in a new run, and that of the
- * run when it resumes. A resolved recipe always holds the value, so it means the same on every machine and in every version.
+ * Supplies the default of {@code data.template}: the starting model's template for a new run, and the run's own on
+ * resume. A resolved recipe always contains the value, so it means the same on every machine and in every version.
  */
 public final class TemplateDefault {
     /** The recipe key. */
@@ -21,7 +21,7 @@ public final class TemplateDefault {
 
     private TemplateDefault() {}
 
-    /** Whether a recipe fine-tunes and does not give the key. */
+    /** Whether the recipe fine-tunes and does not set the key. */
     public static boolean applies(Recipe recipe) {
         return recipe.settings().stream()
                 .filter(setting -> setting.key().equals(KEY))
@@ -30,7 +30,7 @@ public final class TemplateDefault {
     }
 
     /**
-     * The recipe for a run that exists.
+     * Applies an existing run's template as the default.
      *
      * @param run the settings of that run
      */
@@ -49,9 +49,9 @@ public final class TemplateDefault {
     }
 
     /**
-     * The recipe and its stages for a new run.
+     * Applies the starting model's default to a new run's recipe and its stages.
      *
-     * @param templates gives the default for a starting model
+     * @param templates returns the default for a starting model
      */
     static Recipe ofModel(Recipe recipe, Function<ModelSource, String> templates) {
         List<Recipe> stages = new ArrayList<>();
@@ -64,7 +64,7 @@ public final class TemplateDefault {
         return ofModel(new Recipe(recipe.spec(), recipe.settings(), stages), null, templates);
     }
 
-    /** @param before the stage that will make the starting model, or null */
+    /** @param before the stage that will produce the starting model, or null */
     private static Recipe ofModel(Recipe recipe, RunSpec.Training before, Function<ModelSource, String> templates) {
         if (!applies(recipe)) {
             return recipe;

@@ -21,7 +21,7 @@ import org.steelworks.core.spec.TrainSpec;
 
 /** Builds the specification of a training run from a recipe's values, and checks the values against each other. */
 final class TrainingSpecs {
-    /** Target of what is only read, where tokens are marked; no token has that id. */
+    /** The ignore index for tokens that are masked out of the loss. No real token has this ID. */
     private static final int NOT_LEARNT = -100;
 
     static final String INIT = "model.init";
@@ -109,8 +109,8 @@ final class TrainingSpecs {
     }
 
     /**
-     * @param key that names the model's configuration, or a folder with it
-     * @param before the model that it begins with where the recipe leaves that open
+     * @param key the key that names the model's configuration or folder
+     * @param before the previous stage's model, used if the key is inherited
      */
     private ModelSource model(RecipeValues values, String key, ModelSpec before) {
         if (values.isOpen(key)) {
@@ -126,7 +126,7 @@ final class TrainingSpecs {
                     "Paths are relative to the recipe's folder");
         } else {
             try {
-                // the weights of a hub model may not be there yet
+                // A hub model's weights may not have been downloaded yet.
                 boolean onHub = key.equals(INIT) && values.isOnHub(key);
                 spec = spec != null ? spec : modelConfigs.apply(onHub ? config.resolve("config.json") : config);
                 spec = LoraKeys.apply(values, spec, values.text(INIT) != null || values.isOpen(INIT));
@@ -145,7 +145,10 @@ final class TrainingSpecs {
         return new ModelSource(config.toString(), spec, values.text(INIT), values.text("model.tokenizer"));
     }
 
-    /** Examples are as long as they are: a short model is no reason to refuse the recipe. */
+    /**
+     * Caps the default sequence length at the model's context length. Fine-tuning examples vary in length, so a short
+     * context is not an error.
+     */
     private static void checkLength(RecipeValues values, ModelSpec spec) {
         if (values.get("data.sequence_length") != null) {
             long length = Math.min(values.whole("data.sequence_length"), spec.maxPositions());

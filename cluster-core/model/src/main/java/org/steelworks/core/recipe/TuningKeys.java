@@ -12,9 +12,9 @@ import org.steelworks.core.spec.ObjectiveSpec;
 import org.steelworks.core.spec.RunKind;
 import org.steelworks.core.spec.Thinking;
 
-/** What a recipe says of examples, pairs and prompts, and of what is learnt from them. */
+/** Reads and validates a recipe's fine-tuning keys: the data and the objective of SFT, DPO and GRPO. */
 final class TuningKeys {
-    /** Passes where a recipe says neither steps nor epochs. */
+    /** The number of epochs if a recipe sets neither steps nor epochs. */
     private static final double EPOCHS = 3;
 
     private TuningKeys() {}
@@ -25,7 +25,10 @@ final class TuningKeys {
         }
     }
 
-    /** Mixtures over a whole sequence let an answer's tokens see those behind them, and neighbours in a row each other. */
+    /**
+     * Checks the settings against the model. An MoE layer that mixes the whole sequence lets tokens see later tokens,
+     * and lets packed examples see each other.
+     */
     static void checkModel(RunKind kind, RecipeValues values, ModelSpec spec) {
         boolean mixes = spec.feedForward().mixesPositions();
         if (mixes && kind == RunKind.GRPO) {
@@ -106,7 +109,10 @@ final class TuningKeys {
         return ((List<?>) list).stream().map(ExamplesSpec.Source.class::cast).toList();
     }
 
-    /** How long a sample is, is known once the examples are rows. */
+    /**
+     * Builds the objective with a sample length of 0, since the length is known only after the examples are converted
+     * to rows.
+     */
     static ObjectiveSpec objective(RunKind kind, RecipeValues values) {
         return new ObjectiveSpec(
                 0,

@@ -7,7 +7,9 @@ import java.util.List;
 import org.steelworks.core.recipe.YamlValue.Place;
 import org.steelworks.core.recipe.YamlValue.Scalar;
 
-/** What a key accepts: reads a value, says what is allowed, writes a value back, describes itself as JSON Schema. */
+/**
+ * The type of a recipe key. It parses and writes values, and describes the allowed values in prose and as JSON Schema.
+ */
 interface ValueType {
     JsonNodeFactory JSON = JsonNodeFactory.instance;
 
@@ -17,14 +19,14 @@ interface ValueType {
     /** Completes the sentence "it must be …". */
     String allowed();
 
-    /** The value as YAML that {@link #read} takes back. */
+    /** Formats a value as YAML that {@link #read} can parse. */
     default String write(Object value) {
         return String.valueOf(value);
     }
 
     ObjectNode schema();
 
-    /** A value that its key does not take; the message completes "the value …". */
+    /** Thrown for an invalid value. The message completes the sentence "the value …". */
     final class WrongValue extends Exception {
         private final transient Place place;
 

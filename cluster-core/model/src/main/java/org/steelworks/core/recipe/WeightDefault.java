@@ -9,8 +9,8 @@ import org.steelworks.core.spec.ExamplesSpec.Source;
 import org.steelworks.core.spec.RunSpec;
 
 /**
- * Keeps the meaning of a recipe whose fine-tuning files have no weights, for a run that exists. A new run concatenates such files.
- * Earlier versions gave each the weight 1, and wrote that into the resolved recipe.
+ * Preserves how an existing run treats fine-tuning files without weights. A new run concatenates such files. Earlier
+ * versions gave each file the weight 1 and wrote that into the resolved recipe.
  */
 public final class WeightDefault {
     private static final String TRAIN = "data.train";
@@ -28,7 +28,7 @@ public final class WeightDefault {
                 && (Source.concatenated(examples.train()) || Source.concatenated(examples.validation()));
     }
 
-    /** The recipe for the run that has these settings. */
+    /** Applies the default weights of the existing run that has these settings. */
     public static Recipe ofRun(Recipe recipe, FixedRecipeKeys run) {
         return weighted(recipe, key -> WEIGHTED.matcher(run.values().getOrDefault(key, ""))
                 .find());

@@ -17,8 +17,8 @@ import org.steelworks.core.recipe.YamlValue.Place;
 import org.yaml.snakeyaml.error.MarkedYAMLException;
 
 /**
- * Parses YAML into values that know their line. One document; duplicate keys, aliases and nesting beyond
- * {@link #MAX_DEPTH} are refused.
+ * Parses a single YAML document into values with line numbers. Rejects duplicate keys, aliases and nesting beyond
+ * {@link #MAX_DEPTH}.
  */
 public final class YamlText {
     private static final int MAX_DEPTH = 16;
@@ -29,7 +29,7 @@ public final class YamlText {
     private final Errors errors;
     private final boolean dataJuicer;
 
-    /** Makes the exception for text that cannot be used. */
+    /** Creates the exception for invalid input. */
     public interface Errors {
         RuntimeException at(int line, String what, String hint);
     }
@@ -44,8 +44,8 @@ public final class YamlText {
     /**
      * Parses a run's recipe or an override.
      *
-     * @param places line number, from 1, to place
-     * @throws RecipeException if it is not YAML that a recipe may use
+     * @param places maps a 1-based line number to a location
+     * @throws RecipeException if the text is invalid or uses unsupported YAML features
      */
     static YamlValue parse(String text, IntFunction<Place> places) {
         Errors errors = (line, what, hint) -> new RecipeException(List.of(
@@ -89,7 +89,10 @@ public final class YamlText {
         }
     }
 
-    /** The parser notices a wrong space on its line or on the next line with content. */
+    /**
+     * Reports a tab or unusual space as the cause of a syntax error. The parser fails on that character's line or on
+     * the next line with content.
+     */
     private static void checkSpaces(String text, int errorLine, Errors errors) {
         List<String> lines = text.lines().limit(errorLine).toList();
         for (int line = lines.size(); line > 0; line--) {
@@ -185,7 +188,7 @@ public final class YamlText {
         return errors.at(parser.currentTokenLocation().getLineNr(), what, hint);
     }
 
-    /** What two scalars or lists must share to count as the same. */
+    /** Returns a location-independent value for comparing scalars and lists. */
     private static Object content(YamlValue value) {
         if (value instanceof YamlValue.Items items) {
             return items.values().stream().map(YamlText::content).toList();

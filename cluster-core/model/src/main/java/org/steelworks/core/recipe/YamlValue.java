@@ -3,7 +3,7 @@ package org.steelworks.core.recipe;
 import java.util.List;
 import java.util.Map;
 
-/** A value of a recipe and the place where it stands. */
+/** A parsed YAML value and its source location. */
 public sealed interface YamlValue {
     Place place();
 
@@ -12,10 +12,10 @@ public sealed interface YamlValue {
         return place().line();
     }
 
-    /** What a person would call it. */
+    /** Describes the value for an error message. */
     String described();
 
-    /** A file's line, or an override. */
+    /** A source location: a line in a file, or an override. */
     record Place(Origin.Kind kind, String source, int line) {
         Origin origin() {
             return new Origin(kind, toString());
@@ -59,6 +59,6 @@ public sealed interface YamlValue {
         }
     }
 
-    /** A key of a map: where the key itself stands, and its value. */
+    /** A map entry: the key's location and the value. */
     record Field(Place keyPlace, YamlValue value) {}
 }

@@ -5,12 +5,12 @@ import java.util.List;
 import org.steelworks.core.digest.Digest128;
 
 /**
- * A digest of the answers and rewards of a step that is made of sums, so that it comes with the other sums of leaves and does not
- * depend on who computed which: each prompt adds words of 32 bits, which a double carries exactly for millions of prompts. The first
- * half of the digest is over the answers, the second over the rewards.
+ * An additive digest of a step's answers and rewards. It is reduced together with the other per-leaf sums, so it does
+ * not depend on which worker computed which leaf. Each prompt contributes 32-bit words, whose sum a double holds
+ * exactly for millions of prompts. The first half of the digest covers the answers, and the second half the rewards.
  */
 public final class AnswerDigest {
-    /** Words of a digest. */
+    /** The number of 32-bit words in a digest. */
     public static final int WORDS = 4;
 
     private static final int BITS = 32;
@@ -19,10 +19,10 @@ public final class AnswerDigest {
     private AnswerDigest() {}
 
     /**
-     * What a prompt adds.
+     * Returns one prompt's contribution to the digest.
      *
-     * @param sample its number in the run
-     * @param answers tokens of each answer
+     * @param sample the prompt's index in the run
+     * @param answers the token IDs of each answer
      */
     public static double[] words(long sample, List<int[]> answers, double[] rewards) {
         int tokens = answers.stream().mapToInt(ids -> ids.length + 1).sum();

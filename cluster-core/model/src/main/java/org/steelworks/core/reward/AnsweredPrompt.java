@@ -3,16 +3,16 @@ package org.steelworks.core.reward;
 import java.util.List;
 
 /**
- * A prompt with all answers that the model wrote to it in a step, and what they were worth.
+ * A prompt, the answers that the model generated for it in one step, and their rewards.
  *
- * @param sample its number in the run
+ * @param sample the prompt's index in the run
  */
 public record AnsweredPrompt(long step, long sample, String prompt, List<Scored> answers) {
     /**
-     * An answer.
+     * A scored answer.
      *
-     * @param tokens with the one that ended it
-     * @param advantage over the others, which is what the model learns from
+     * @param tokens the number of tokens, including the stop token
+     * @param advantage the advantage over the other answers, which is the training signal
      */
     public record Scored(String text, int tokens, RewardFunction.Verdict verdict, double reward, double advantage) {}
 
@@ -20,7 +20,10 @@ public record AnsweredPrompt(long step, long sample, String prompt, List<Scored>
         answers = List.copyOf(answers);
     }
 
-    /** With so many characters at most: of longer texts the middle is left out, and how much that was is said there. */
+    /**
+     * Returns a copy with about {@code characters} of text at most. The middle of a long text is replaced by a count of
+     * the omitted characters.
+     */
     public AnsweredPrompt within(int characters) {
         int each = characters / (answers.size() + 1);
         return new AnsweredPrompt(
@@ -46,7 +49,7 @@ public record AnsweredPrompt(long step, long sample, String prompt, List<Scored>
         return text.substring(0, head) + " […" + (tail - head) + " characters…] " + text.substring(tail);
     }
 
-    /** Not between the halves of a character. */
+    /** Moves an index forward if it would split a surrogate pair. */
     private static int whole(String text, int index) {
         boolean inside = index > 0 && index < text.length() && Character.isLowSurrogate(text.charAt(index));
         return inside ? index + 1 : index;

@@ -1,6 +1,6 @@
 package org.steelworks.core.reward;
 
-/** An answer has no reward, because what gives rewards failed. The run that asked ends with the message. */
+/** Thrown when a reward function fails. The run ends with this exception's message. */
 public final class RewardFailed extends RuntimeException {
     private static final long serialVersionUID = 1L;
 

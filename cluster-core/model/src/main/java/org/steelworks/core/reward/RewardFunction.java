@@ -4,17 +4,17 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Rewards answers that a model wrote. A function of its arguments, or the runs that ask it cannot be computed again. One thread
- * at a time.
+ * Scores generated answers. Implementations must be deterministic, or runs that use them cannot be replayed. Not
+ * thread-safe.
  */
 public interface RewardFunction extends AutoCloseable {
-    /** What became of an answer. */
+    /** The outcome of checking an answer. */
     enum Verdict {
         RIGHT("right"),
         WRONG("wrong"),
-        /** The rule found none in it. */
+        /** The reward rule found no answer in the text. */
         NO_ANSWER("no_answer"),
-        /** It had no end when its tokens were used up, and no answer. */
+        /** Generation reached the token limit without an answer. */
         CUT_OFF("cut_off");
 
         private final String key;
@@ -23,41 +23,41 @@ public interface RewardFunction extends AutoCloseable {
             this.key = key;
         }
 
-        /** The word in files and metrics. */
+        /** Returns the name used in files and metrics. */
         public String key() {
             return key;
         }
     }
 
     /**
-     * An answer.
+     * A generated answer.
      *
-     * @param ids its tokens, with the one that ended it
-     * @param ended whether the model ended it
+     * @param ids the token IDs, including the stop token
+     * @param ended whether the model generated a stop token
      */
     record Answer(int[] ids, boolean ended) {}
 
     /**
-     * What an answer is worth.
+     * An answer's reward and verdict.
      *
-     * @param text of the answer, as people read it
+     * @param text the decoded answer
      */
     record Judged(String text, double reward, Verdict verdict) {}
 
     /**
-     * Judges all answers to one prompt.
+     * Scores all answers to one prompt.
      *
-     * @param row of the prompt's file, as JSON
-     * @param working called now and then while it goes on
-     * @return one for each answer, in their order
-     * @throws RewardFailed where the rule itself fails; nothing is rewarded 0 for it
+     * @param row the prompt's dataset row, as JSON
+     * @param working called periodically to signal progress
+     * @return one result per answer, in order
+     * @throws RewardFailed if the reward rule itself fails. A failure is never turned into a reward of 0
      */
     List<Judged> judge(int[] prompt, String row, List<Answer> answers, Runnable working);
 
-    /** Text of a prompt, as people read it. */
+    /** Returns the readable text of a prompt. */
     String prompt(int[] prompt, String row);
 
-    /** Tokens that end an answer. */
+    /** Returns the stop token IDs. */
     Set<Integer> ends();
 
     @Override

@@ -1,2 +1,2 @@
-/** What judges answers that a model writes while it learns from them. */
+/** The interface of reward functions, which score generated answers during reinforcement learning. */
 package org.steelworks.core.reward;

@@ -19,7 +19,7 @@ public record S3Cache(Path root) {
         return root.resolve("objects");
     }
 
-    /** The place of the copy, which may not exist. */
+    /** Returns the path of the cached copy, which may not exist. */
     public Path path(S3Url url) {
         return objects().resolve(url.bucket()).resolve(url.key());
     }
@@ -37,7 +37,10 @@ public record S3Cache(Path root) {
         return url(path).isPresent();
     }
 
-    /** What recipes and other machines call a path: its URL if it is in the cache. */
+    /**
+     * Returns the S3 URL of a path in the cache, for use in recipes and on other machines. Other paths are returned
+     * unchanged.
+     */
     public String name(String path) {
         return url(Path.of(path)).map(S3Url::toString).orElse(path);
     }

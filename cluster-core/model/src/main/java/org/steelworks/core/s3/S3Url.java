@@ -34,7 +34,7 @@ public record S3Url(String bucket, String key) {
         }
     }
 
-    /** Whether a text is meant as such a URL. It may still be invalid. */
+    /** Returns whether the text starts with {@code s3://}. It may still be invalid. */
     public static boolean isUrl(String text) {
         return text.regionMatches(true, 0, SCHEME, 0, SCHEME.length());
     }
@@ -64,7 +64,7 @@ public record S3Url(String bucket, String key) {
         return new IllegalArgumentException("an S3 URL with " + fault + ": write s3://BUCKET/KEY");
     }
 
-    /** What the keys in this folder begin with. */
+    /** Returns the key prefix of the objects in this folder. */
     public String prefix() {
         return key.isEmpty() ? "" : key + "/";
     }
@@ -73,7 +73,7 @@ public record S3Url(String bucket, String key) {
         return relative.isEmpty() ? this : new S3Url(bucket, prefix() + relative);
     }
 
-    /** Whether the other is this one or lies in this folder. Whole segments are compared. */
+    /** Returns whether {@code other} equals this URL or lies under it, comparing whole path segments. */
     public boolean contains(S3Url other) {
         return bucket.equals(other.bucket) && other.prefix().startsWith(prefix());
     }

@@ -1,2 +1,2 @@
-/** Names in S3-compatible storage, and the places of their local copies. Nothing here uses the network. */
+/** S3 URLs and the paths of their cached copies. Nothing here uses the network. */
 package org.steelworks.core.s3;

@@ -16,7 +16,7 @@ public record AttentionSpec(int heads, int kvHeads, int headSize, Bias bias, boo
         NONE,
         /** Query, key and value, as in Qwen2. */
         QKV,
-        /** These and {@code o_proj}, as with Llama's {@code attention_bias}. */
+        /** Query, key, value and {@code o_proj}, as with Llama's {@code attention_bias}. */
         ALL
     }
 

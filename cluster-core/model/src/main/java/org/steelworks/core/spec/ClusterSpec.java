@@ -1,21 +1,21 @@
 package org.steelworks.core.spec;
 
 /**
- * Which workers a run wants, and how many.
+ * The worker requirements of a run.
  *
- * @param minWorkers it waits until so many are free
- * @param maxWorkers it takes no more
- * @param replicas holders per bucket, {@link #ALL} for every member
- * @param threadsPerWorker fixed thread count of a worker's kernels; part of the fingerprint
- * @param otherMachines what follows when all workers there are have another fingerprint than the run's
+ * @param minWorkers the number of free workers that the run waits for
+ * @param maxWorkers the maximum number of workers
+ * @param replicas holders per bucket, or {@link #ALL} for every member
+ * @param threadsPerWorker the fixed thread count of a worker's kernels, which is part of the fingerprint
+ * @param otherMachines the policy when no available worker has the run's fingerprint
  */
 public record ClusterSpec(
         int minWorkers, int maxWorkers, int replicas, int threadsPerWorker, OtherMachines otherMachines) {
-    /** What a run does when only workers of another fingerprint are there. */
+    /** The policy when no available worker has the run's fingerprint. */
     public enum OtherMachines implements Keyed {
-        /** It does not go on with them. */
+        /** Wait for matching workers. */
         WAIT,
-        /** It goes on with them, in a new chapter. */
+        /** Continue on the available workers in a new chapter. */
         CHAPTER
     }
 

@@ -3,12 +3,12 @@ package org.steelworks.core.spec;
 import java.util.List;
 
 /**
- * What a training run reads.
+ * The input data of a training run.
  *
  * @param train shard sets with mixture weights
- * @param validation shard sets for validation, maybe empty
- * @param sequenceLength tokens a sequence feeds to the model; blocks are one longer
- * @param order in which blocks are trained
+ * @param validation shard sets for validation, possibly empty
+ * @param sequenceLength the input tokens per sequence; a block has one more
+ * @param order the order in which blocks are sampled
  */
 public record DataSpec(List<ShardSource> train, List<ShardSource> validation, int sequenceLength, Order order) {
     /** A folder of shards and its share of the mixture. */

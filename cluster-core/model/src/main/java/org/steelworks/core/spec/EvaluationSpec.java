@@ -4,24 +4,24 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Which model an evaluation scores, and on what.
+ * The settings of an evaluation job.
  *
- * @param model Hugging Face folder, checkpoint or run's folder
- * @param tokenizer folder of the tokenizer, or null for the one with the model
- * @param tasks in order, each one of {@link #TASKS}
- * @param data folder of their data
- * @param limit samples of each task or subject, from the first on; 0 for all
- * @param fewShot worked examples in a prompt
- * @param chat whether exams that can be asked by letters are asked in a chat
- * @param reasoned whether the model is asked to think before it answers, where the exam knows that
+ * @param model a Hugging Face folder, checkpoint or run folder
+ * @param tokenizer the tokenizer folder, or null for the model's tokenizer
+ * @param tasks the {@link #TASKS} to run, in order
+ * @param data the folder with the tasks' data
+ * @param limit evaluates only the first N samples of each task or subject; 0 for all
+ * @param fewShot the number of few-shot examples in a prompt
+ * @param chat whether to use chat prompts for benchmarks that can be scored by answer letter
+ * @param reasoned whether to use chain-of-thought prompts if the benchmark supports them
  * @param partial whether subjects may be missing
- * @param letters whether exams that are asked in a chat are asked by letters
- * @param style whose questions, one of {@link #STYLES}
- * @param split part of the exams' data, one of {@link #SPLITS}
- * @param reward scores the task {@code examples}, one of {@link #REWARDS}
- * @param checkpoints which of a run, one of {@link #CHECKPOINTS}
- * @param device what computes the model
- * @param precision of its matrix products
+ * @param letters whether to score by answer letter on benchmarks that default to chat prompts
+ * @param style the prompt style, one of {@link #STYLES}
+ * @param split the data split, one of {@link #SPLITS}
+ * @param reward the reward that scores the task {@code examples}, one of {@link #REWARDS}
+ * @param checkpoints which checkpoints of a run to evaluate, one of {@link #CHECKPOINTS}
+ * @param device the device that runs the model
+ * @param precision the precision of matrix multiplications
  */
 public record EvaluationSpec(
         String model,
@@ -40,20 +40,20 @@ public record EvaluationSpec(
         String checkpoints,
         TrainSpec.Device device,
         TrainSpec.Precision precision) {
-    /** The part of an exam that is usually asked. */
+    /** Selects a benchmark's default split. */
     public static final String USUAL = "usual";
 
-    /** Whose questions there are. */
+    /** The prompt styles. */
     public static final List<String> STYLES = List.of("original", "lm-eval");
-    /** Parts of an exam's data; which one is usual is the exam's affair. */
+    /** The data splits. Each benchmark defines its own default. */
     public static final List<String> SPLITS = List.of(USUAL, "dev", "val", "test");
 
     /** All checkpoints of a run, as they appear. */
     public static final String ALL = "all";
-    /** Which checkpoints of a run there are to choose. */
+    /** The options for selecting a run's checkpoints. */
     public static final List<String> CHECKPOINTS = List.of("newest", ALL);
 
-    /** Tasks that there are. */
+    /** The supported tasks. */
     public static final List<String> TASKS = List.of(
             "cmmlu",
             "ceval",

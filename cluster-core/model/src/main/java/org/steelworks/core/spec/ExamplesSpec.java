@@ -4,21 +4,22 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The conversations, pairs or prompts that a fine-tuning run learns from, and how they become rows of tokens.
+ * The conversations, preference pairs or prompts of a fine-tuning run, and how they are tokenized into rows.
  *
- * @param train files with their weights in the mixture
- * @param validation files that are only measured, maybe empty
- * @param validationShare of the training examples that are held out instead, chosen by their content; 0 for none
- * @param format word of {@link #FORMATS}
- * @param fields the column or template of each role that the recipe maps; an empty text turns a role off
- * @param template word of {@link #TEMPLATES}
- * @param system system message of conversations that have none; null for that of the template
+ * @param train the training files with their mixture weights
+ * @param validation the validation files, possibly empty
+ * @param validationShare the fraction of training examples to hold out for validation instead, chosen by content; 0 for
+ *     none
+ * @param format one of {@link #FORMATS}
+ * @param fields the column or template of each role that the recipe maps; an empty string disables a role
+ * @param template one of {@link #TEMPLATES}
+ * @param system the system message for conversations that have none, or null for the template's default
  * @param thinking whether the prompts ask a reasoning model to think
- * @param specialInText word of {@link #SPECIAL_IN_TEXT}
- * @param tooLong what happens to an example that is too long
- * @param packed whether several short examples share a row, each on its own
- * @param maxBad share of rows that may be no example
- * @param epochs passes over the examples; 0 where the recipe gives the steps
+ * @param specialInText one of {@link #SPECIAL_IN_TEXT}
+ * @param tooLong the policy for examples longer than the sequence length
+ * @param packed whether short examples are packed into one row, isolated from each other
+ * @param maxBad the maximum fraction of invalid input rows
+ * @param epochs the number of epochs, or 0 if the recipe sets the steps
  */
 public record ExamplesSpec(
         List<Source> train,
@@ -34,22 +35,22 @@ public record ExamplesSpec(
         boolean packed,
         double maxBad,
         double epochs) {
-    /** What a row of a file is; auto: by its fields. */
+    /** The input row formats. {@code auto} detects the format from a row's fields. */
     public static final List<String> FORMATS =
             List.of("auto", "alpaca", "sharegpt", "messages", "preference", "prompt");
     /** The chat format of Steel-LLM. */
     public static final String QWEN = "qwen";
-    /** The chat template that lies with the model. */
+    /** The chat template that ships with the model. */
     public static final String MODEL = "model";
     /** A format for base models that needs no special token but the end of text. */
     public static final String PLAIN = "plain";
 
     /** Chat formats. */
     public static final List<String> TEMPLATES = List.of(QWEN, "qwen-2024", MODEL, PLAIN);
-    /** What a special token is that a message spells. */
+    /** How to encode a special token that appears in a message: as plain text or as that token. */
     public static final List<String> SPECIAL_IN_TEXT = List.of("text", "token");
 
-    /** Which parts of a conversation are learnt. */
+    /** The parts of a conversation that contribute to the loss. */
     public enum Learn implements Keyed {
         ANSWERS,
         LAST_ANSWER,
@@ -83,19 +84,19 @@ public record ExamplesSpec(
      * @param weight its share of the mixture, or {@link #NO_WEIGHT}
      */
     public record Source(String path, double weight, Learn learn) {
-        /** The weight of each of several files of which none has a weight in the recipe. */
+        /** The weight of every file when the recipe lists several and weights none of them. */
         public static final double NO_WEIGHT = 0;
 
         public boolean hasWeight() {
             return weight != NO_WEIGHT;
         }
 
-        /** Whether the files count as one, so that an epoch has each of their rows once. */
+        /** Returns whether the files are concatenated instead of mixed, so that an epoch has each row once. */
         public static boolean concatenated(List<Source> sources) {
             return !sources.stream().allMatch(Source::hasWeight);
         }
 
-        /** The same files, with the weight 1 for those that have none. */
+        /** Returns the sources with missing weights set to 1. */
         public static List<Source> weighted(List<Source> sources) {
             return sources.stream()
                     .map(source -> source.hasWeight() ? source : new Source(source.path, 1, source.learn))
@@ -109,7 +110,7 @@ public record ExamplesSpec(
         fields = Map.copyOf(fields);
     }
 
-    /** With the template's own default system message, and without mapped fields. */
+    /** Uses the template's default system message and no field mapping. */
     public ExamplesSpec(
             List<Source> train,
             List<Source> validation,
@@ -137,7 +138,6 @@ public record ExamplesSpec(
                 epochs);
     }
 
-    /** The same with other files. */
     public ExamplesSpec withSources(List<Source> trained, List<Source> measured) {
         return new ExamplesSpec(
                 trained,
@@ -155,7 +155,6 @@ public record ExamplesSpec(
                 epochs);
     }
 
-    /** The same in another chat format. */
     public ExamplesSpec withTemplate(String other) {
         return new ExamplesSpec(
                 train,

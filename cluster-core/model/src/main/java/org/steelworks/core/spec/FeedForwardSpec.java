@@ -1,14 +1,14 @@
 package org.steelworks.core.spec;
 
 /**
- * The feed-forward part of every decoder layer.
+ * The feed-forward block of every decoder layer.
  *
  * @param kind {@code FFN_type}
  * @param mlp {@code mlp_type}
- * @param intermediateSize inner width before division by {@code divRatio}
+ * @param intermediateSize the inner width before division by {@code divRatio}
  * @param divRatio {@code mlp_div_ratio}
- * @param experts number of experts; 1 where {@code kind} is raw
- * @param slotsPerExpert slots per expert of softmoe_v2 and v3; 1 otherwise
+ * @param experts the number of experts; 1 if {@code kind} is raw
+ * @param slotsPerExpert the slots per expert for softmoe_v2 and v3; 1 otherwise
  * @param bias whether the projections have a bias ({@code mlp_bias}); only for a single SwiGLU
  */
 public record FeedForwardSpec(

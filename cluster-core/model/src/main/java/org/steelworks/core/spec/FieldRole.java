@@ -2,7 +2,7 @@ package org.steelworks.core.spec;
 
 import java.util.Locale;
 
-/** What a column of a fine-tuning file can be mapped to with {@code data.fields}. */
+/** The roles that {@code data.fields} can assign to columns of a fine-tuning file. */
 public enum FieldRole {
     PROMPT,
     INPUT,
@@ -16,7 +16,7 @@ public enum FieldRole {
     REJECTED,
     LABEL;
 
-    /** The start of all their recipe keys. */
+    /** The common prefix of the roles' recipe keys. */
     public static final String SECTION = "data.fields.";
 
     /** The dotted key in a recipe. */

@@ -54,7 +54,9 @@ public record LoraSpec(int rank, double alpha, List<String> targets) {
         return alpha / rank;
     }
 
-    /** The same kinds of linear layer in all decoder layers, so that it fits a model of any depth. */
+    /**
+     * Returns a spec that targets the same projections in every decoder layer, so that it fits a model of any depth.
+     */
     public LoraSpec inEveryLayer() {
         return new LoraSpec(
                 rank,

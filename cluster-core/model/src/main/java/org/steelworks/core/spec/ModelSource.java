@@ -1,12 +1,11 @@
 package org.steelworks.core.spec;
 
 /**
- * Architecture and starting point.
+ * A model's architecture and initial weights. Hub names are already resolved to cache paths.
  *
- * @param config path of a {@code config.json}, as resolved against the recipe's folder. Here and below, a hub name
- *     has become a path in the cache
- * @param spec what that file says
- * @param init Hugging Face folder to start from, or null for the seed's initialisation
- * @param tokenizer folder with the tokenizer, or null where the shards' index names the vocabulary
+ * @param config the path of {@code config.json}, resolved against the recipe's folder
+ * @param spec the parsed config
+ * @param init the Hugging Face folder to start from, or null for seeded random initialisation
+ * @param tokenizer the tokenizer folder, or null if the shard index identifies the vocabulary
  */
 public record ModelSource(String config, ModelSpec spec, String init, String tokenizer) {}

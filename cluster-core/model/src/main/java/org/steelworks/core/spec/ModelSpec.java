@@ -4,23 +4,24 @@ import java.util.Objects;
 import java.util.OptionalInt;
 
 /**
- * The model's architecture: the keys of a Hugging Face {@code config.json} that change what is computed. Create one with
+ * The model's architecture: the keys of a Hugging Face {@code config.json} that affect the computation. Create one with
  * {@link #builder}.
  *
- * @param family the {@code model_type}; {@link #QWEN2} also for Steel-LLM's variants, which differ only in {@code feedForward}
+ * @param family the {@code model_type}; {@link #QWEN2} also for Steel-LLM's variants, which differ only in
+ *     {@code feedForward}
  * @param vocabSize rows of the embedding and of the head
  * @param hiddenSize width of the residual stream
- * @param layers decoder layers
- * @param maxPositionEmbeddings longest sequence that the configuration states; see {@link #maxPositions}
- * @param initializerRange standard deviation of linear and embedding weights at the start
- * @param rmsNormEps added to the mean square inside the root
+ * @param layers the number of decoder layers
+ * @param maxPositionEmbeddings the configured context length; see {@link #maxPositions}
+ * @param initializerRange the standard deviation of the initial linear and embedding weights
+ * @param rmsNormEps the epsilon added to the mean square in RMSNorm
  * @param tied whether the head shares the embedding's weights
  * @param attention the attention of every layer
  * @param rope the rotary position embedding
- * @param feedForward the feed-forward part of every layer
- * @param bosId begin-of-sequence id, -1 where absent
- * @param eosId end-of-sequence id, -1 where absent
- * @param lora the adapter that a run trains while all else is frozen; null where all weights are trained
+ * @param feedForward the feed-forward block of every layer
+ * @param bosId the BOS token id, or -1 if absent
+ * @param eosId the EOS token id, or -1 if absent
+ * @param lora the adapter to train while all other weights are frozen, or null to train all weights
  */
 public record ModelSpec(
         String family,
@@ -38,7 +39,7 @@ public record ModelSpec(
         int eosId,
         LoraSpec lora) {
 
-    /** The family of a model that names none. */
+    /** The default model family. */
     public static final String QWEN2 = "qwen2";
 
     public ModelSpec {
@@ -104,7 +105,10 @@ public record ModelSpec(
                 .build();
     }
 
-    /** Longest sequence that is computed. A sliding window has no effect up to its own length, and is not computed beyond. */
+    /**
+     * Returns the maximum supported sequence length. Sliding-window attention is not implemented, so the length is
+     * capped at the window size, up to which the window has no effect.
+     */
     public int maxPositions() {
         return attention.window() == 0 ? maxPositionEmbeddings : Math.min(maxPositionEmbeddings, attention.window());
     }
@@ -116,7 +120,7 @@ public record ModelSpec(
                 : "sliding_window (sliding-window attention is not supported)";
     }
 
-    /** Whether all heads together have another width than the model. */
+    /** Returns whether {@code heads * head_dim} differs from the hidden size. */
     public boolean hasOwnHeadSize() {
         return attention.queryWidth() != hiddenSize;
     }
@@ -216,7 +220,7 @@ public record ModelSpec(
             return this;
         }
 
-        /** Without this call the heads divide the width among them. */
+        /** Defaults to the hidden size divided by the number of heads. */
         public Builder headSize(int headSize) {
             this.headSize = OptionalInt.of(headSize);
             return this;

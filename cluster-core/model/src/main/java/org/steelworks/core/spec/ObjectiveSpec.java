@@ -25,14 +25,14 @@ public record ObjectiveSpec(int sampleLength, Method method) {
     }
 
     /**
-     * Learning from pairs.
+     * The settings of direct preference optimization.
      *
-     * @param beta how dear it is to leave the reference
-     * @param labelSmoothing chance that a pair is the wrong way round
-     * @param lengthNormalized whether log-probabilities are means over tokens, not sums
-     * @param sftWeight weight of the chosen answer's own loss
-     * @param reference model that the log-probabilities are compared with; empty: the start
-     * @param keepReference whether its values are computed once and kept beside the samples
+     * @param beta the strength of the penalty for deviating from the reference model
+     * @param labelSmoothing the assumed probability that a preference label is flipped
+     * @param lengthNormalized whether log-probabilities are averaged over tokens instead of summed
+     * @param sftWeight the weight of the SFT loss on the chosen response
+     * @param reference the reference model, or empty for the starting model
+     * @param keepReference whether reference log-probabilities are precomputed and stored with the samples
      */
     public record Dpo(
             double beta,
@@ -48,7 +48,7 @@ public record ObjectiveSpec(int sampleLength, Method method) {
         }
     }
 
-    /** Over what the objective of answers is a mean. */
+    /** How the GRPO loss is normalised. */
     public enum Mean implements Keyed {
         TOKEN,
         SEQUENCE,
@@ -56,21 +56,22 @@ public record ObjectiveSpec(int sampleLength, Method method) {
     }
 
     /**
-     * Learning from rewards for answers that the model writes.
+     * The settings of GRPO, which trains on rewards for the model's own completions.
      *
-     * @param completions answers to each prompt
-     * @param promptTokens longest prompt
-     * @param newTokens longest answer
-     * @param clip how far the ratio of probabilities may move
-     * @param kl weight of the distance from the start
-     * @param entropy weight of the entropy
-     * @param scaled whether advantages are divided by the deviation of their group
-     * @param reward name of a built-in rule; empty where {@code command} gives rewards
-     * @param command program that gives rewards, with its arguments
-     * @param seesAll whether the rule is given prompt and answer, as the original does, not the answer alone
-     * @param confined whether {@code command} runs without the node's tokens; it is no part of the recipe or its digest
-     * @param listedEnds the end tokens of the starting model's generation settings that its tokenizer does not name. A run
-     *     records them when it starts
+     * @param completions the number of completions per prompt
+     * @param promptTokens the maximum prompt length
+     * @param newTokens the maximum completion length
+     * @param clip the clipping range of the probability ratio
+     * @param kl the weight of the KL penalty against the starting model
+     * @param entropy the weight of the entropy term
+     * @param scaled whether advantages are divided by their group's standard deviation
+     * @param reward the name of a built-in reward, or empty if {@code command} computes rewards
+     * @param command the reward program and its arguments
+     * @param seesAll whether the reward function receives the prompt as well as the completion, as in Steel-LLM
+     * @param confined whether {@code command} runs without the node's access tokens; not part of the recipe or its
+     *     digest
+     * @param listedEnds the EOS tokens that the starting model's generation config lists but its tokenizer does not. A
+     *     run records them when it starts
      */
     public record Grpo(
             int completions,
@@ -170,17 +171,17 @@ public record ObjectiveSpec(int sampleLength, Method method) {
         return (Grpo) method;
     }
 
-    /** Rows that the model reads for each sample: a pair has two, a prompt as many as answers. */
+    /** Returns the number of sequences per sample: one for SFT, two for DPO, and one per completion for GRPO. */
     public int rows() {
         return method.match(sft -> 1, dpo -> 2, Grpo::completions);
     }
 
-    /** Whether every worker needs the weights that the run began with, at each step. */
+    /** Returns whether every worker needs the starting weights at each step, as the reference model. */
     public boolean needsStart() {
         return method.match(sft -> false, dpo -> !dpo.keepReference, grpo -> grpo.kl != 0);
     }
 
-    /** The same for a job of a token below the role admin. */
+    /** Returns a copy whose reward command is confined, for a job submitted without the admin role. */
     ObjectiveSpec asConfined() {
         return method instanceof Grpo grpo ? new ObjectiveSpec(sampleLength, grpo.with(true, grpo.listedEnds)) : this;
     }
@@ -189,7 +190,6 @@ public record ObjectiveSpec(int sampleLength, Method method) {
         return method instanceof Grpo grpo ? new ObjectiveSpec(sampleLength, grpo.with(grpo.confined, ends)) : this;
     }
 
-    /** The same for samples of another length. */
     public ObjectiveSpec withSampleLength(int numbers) {
         return new ObjectiveSpec(numbers, method);
     }

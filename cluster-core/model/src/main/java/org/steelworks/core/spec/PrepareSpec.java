@@ -3,16 +3,16 @@ package org.steelworks.core.spec;
 import java.util.List;
 
 /**
- * What a cleaning run reads and which operators it applies.
+ * The inputs and operators of a preprocessing job.
  *
- * @param inputs files and folders, in the order in which their documents come out
+ * @param inputs files and folders, in output order
  * @param operators one of {@link #BUILT_IN}, or the path of an operator recipe
- * @param skippedOperators names of operators of that recipe that are left out
- * @param out folder for the documents, or null where the command names it
- * @param document what a document is in a text file, one of {@link #DOCUMENTS}
- * @param encoding of all text files, one of {@link #ENCODINGS}
- * @param trace whether {@code trace.jsonl} is written, with every document where {@code traceSample} is 0
- * @param traceSample so many documents are in it; 0 for as many as {@code trace} says
+ * @param skippedOperators the names of that recipe's operators to skip
+ * @param out the output folder, or null if the command line gives it
+ * @param document how text files are split into documents, one of {@link #DOCUMENTS}
+ * @param encoding the encoding of all text files, one of {@link #ENCODINGS}
+ * @param trace whether to write {@code trace.jsonl}, which covers every document if {@code traceSample} is 0
+ * @param traceSample the number of documents to trace, or 0 to trace all or none according to {@code trace}
  */
 public record PrepareSpec(
         List<String> inputs,
@@ -23,13 +23,13 @@ public record PrepareSpec(
         String encoding,
         boolean trace,
         int traceSample) {
-    /** Not said: the command decides, or the file's content. */
+    /** Leaves the choice to the command line or to detection from the file's content. */
     public static final String BY_COMMAND = "auto";
 
-    /** What a document may be in a text file. */
+    /** The ways to split a text file into documents. */
     public static final List<String> DOCUMENTS = List.of(BY_COMMAND, "file", "paragraph", "line");
 
-    /** Encodings that can be named. */
+    /** The supported encodings. */
     public static final List<String> ENCODINGS = List.of(
             BY_COMMAND,
             "UTF-8",
@@ -82,7 +82,7 @@ public record PrepareSpec(
         }
     }
 
-    /** Whether {@link #operators()} is a built-in recipe and no file. */
+    /** Returns whether {@link #operators()} names a built-in recipe instead of a file. */
     public boolean operatorsBuiltIn() {
         return BUILT_IN.contains(operators);
     }

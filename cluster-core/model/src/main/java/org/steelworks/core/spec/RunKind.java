@@ -3,8 +3,8 @@ package org.steelworks.core.spec;
 import java.util.Optional;
 
 /**
- * What a recipe asks for ({@code kind}), and what follows from it for a job. Whoever treats kinds differently asks here, or
- * has a {@code switch} over all of them.
+ * The {@code kind} of a recipe and its job. Code that depends on the kind must use these methods or an exhaustive
+ * {@code switch}.
  */
 public enum RunKind implements Keyed {
     PREPARE(false, "unit"),
@@ -13,7 +13,7 @@ public enum RunKind implements Keyed {
     DPO(true, "step"),
     GRPO(true, "step"),
     EVAL(false, "question"),
-    /** Others, one after another: jobs of their own. */
+    /** A sequence of stages, each run as a separate job. */
     PIPELINE(false, "stage"),
     VERIFY(false, "step");
 
@@ -35,17 +35,20 @@ public enum RunKind implements Keyed {
         return of(key).orElse(PRETRAIN);
     }
 
-    /** Whether it takes workers, and has weights to save and data that can grow. Others are shared out in units that stay done. */
+    /**
+     * Returns whether the job uses workers, saves weights and accepts added data. Other jobs are split into work units
+     * whose results persist.
+     */
     public boolean trains() {
         return trains;
     }
 
-    /** Whether it begins with a model and learns from examples, pairs or prompts instead of plain text. */
+    /** Returns whether the job fine-tunes an existing model on examples, pairs or prompts. */
     public boolean tunes() {
         return this == SFT || this == DPO || this == GRPO;
     }
 
-    /** What a job's progress counts, in the singular. */
+    /** Returns the unit of the job's progress, as a singular noun. */
     public String progress() {
         return progress;
     }

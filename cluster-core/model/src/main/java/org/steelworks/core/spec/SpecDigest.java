@@ -10,12 +10,12 @@ import org.steelworks.core.digest.CanonicalJson;
 import org.steelworks.core.digest.Sha256;
 
 /**
- * The digest of what a run computes: kind, model content, data content, training settings without {@code steps}, and
- * the operators of a cleaning run. Never a path, {@code cluster} or {@code checkpoint}: a run resumes with other
+ * Computes a recipe's digest from its kind, model content, data content, training settings except {@code steps}, and
+ * preprocessing operators. Paths, {@code cluster} and {@code checkpoint} are excluded, so a run can resume with other
  * workers, machines and folders.
  *
- * <p>It is SHA-256 over the UTF-8 bytes of {@link CanonicalJson}, each floating-point number written as the exact decimal
- * of its binary value.
+ * <p>The digest is the SHA-256 of UTF-8 {@link CanonicalJson}, with each floating-point number written as the exact
+ * decimal of its binary value.
  */
 public final class SpecDigest {
     private static final JsonNodeFactory JSON = JsonNodeFactory.withExactBigDecimals(true);
@@ -23,19 +23,18 @@ public final class SpecDigest {
     private SpecDigest() {}
 
     /**
-     * Digest of a run.
+     * Computes a run's digest.
      *
-     * @param spec the run
-     * @param contents content digest of every path the run reads ({@code model.init}, shard sets, inputs and operator
-     *     files of a cleaning run), by the path as it stands in {@code spec}
+     * @param contents the content digest of every path that the run reads ({@code model.init}, shard sets,
+     *     preprocessing inputs and operator files), keyed by the path as written in {@code spec}
      * @return 64 hexadecimal digits
-     * @throws IllegalArgumentException when a path of the run has no content digest
+     * @throws IllegalArgumentException if a path has no content digest
      */
     public static String of(RunSpec spec, Map<String, String> contents) {
         return Sha256.of(canonicalJson(spec, contents));
     }
 
-    /** The text that is hashed; arguments as of {@link #of}. */
+    /** Returns the text that {@link #of} hashes. */
     public static String canonicalJson(RunSpec spec, Map<String, String> contents) {
         ObjectNode root = JSON.objectNode();
         root.put("kind", spec.kind().key());
@@ -150,7 +149,7 @@ public final class SpecDigest {
         out.put("validate_every", t.validateEvery());
         out.put("validate_batches", t.validateBatches());
         out.put("recompute_layers", t.recomputeLayers());
-        // a recipe from before there was a choice keeps its digest
+        // Defaults are omitted, so that stored runs without these keys keep their digest.
         if (t.device() != TrainSpec.Device.CPU) {
             out.put("device", t.device().key());
         }
@@ -193,7 +192,7 @@ public final class SpecDigest {
         return out;
     }
 
-    /** What the rows are made of is in their content. */
+    /** Omits the tokenization settings, which the content digest of the rows already covers. */
     private static ObjectNode objective(ObjectiveSpec o) {
         ObjectNode out = JSON.objectNode();
         out.put("sample_length", o.sampleLength());
@@ -245,7 +244,7 @@ public final class SpecDigest {
         return out;
     }
 
-    /** The value as it is in binary: no rounding of any JSON writer may change the digest. */
+    /** Converts exactly, so that a JSON writer's rounding cannot change the digest. */
     private static BigDecimal exact(double value) {
         return new BigDecimal(value);
     }

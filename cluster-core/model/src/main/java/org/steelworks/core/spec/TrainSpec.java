@@ -6,25 +6,25 @@ import java.util.stream.Collectors;
 import org.steelworks.core.tensor.DType;
 
 /**
- * How a model is trained.
+ * The training hyperparameters.
  *
- * @param steps optimizer steps; not part of the recipe's digest
- * @param globalBatch sequences of one step
- * @param microBatch sequences of one forward pass
- * @param accumulate micro-batches summed in order inside one leaf
- * @param optimizer AdamW's settings
- * @param schedule learning rate over steps
- * @param precision arithmetic of forward and backward
- * @param seed of initial weights and sample order
- * @param ignoreIndex target id without loss
- * @param loss options of the loss
- * @param nonFinite what happens when loss or gradient is not finite twice
- * @param validateEvery steps between validations, 0 for never
- * @param validateBatches micro-batches of one validation
- * @param recomputeLayers layers whose activations are computed again in the backward pass
- * @param device what computes forward and backward
- * @param skipSamples numbers of the samples that keep their place in the order but are not learnt; sorted
- * @param reduceDtype type to which the gradients of leaves, their sums and their mean are rounded
+ * @param steps the number of optimizer steps; not part of the recipe's digest
+ * @param globalBatch sequences per step
+ * @param microBatch sequences per forward pass
+ * @param accumulate micro-batches per leaf, summed in order
+ * @param optimizer the AdamW settings
+ * @param schedule the learning-rate schedule
+ * @param precision the precision of the forward and backward passes
+ * @param seed the seed for initial weights and sample order
+ * @param ignoreIndex the target id that the loss ignores
+ * @param loss the loss options
+ * @param nonFinite the policy when a loss or gradient is still non-finite after a retry
+ * @param validateEvery steps between validations, or 0 for never
+ * @param validateBatches micro-batches per validation
+ * @param recomputeLayers the number of layers with activation checkpointing
+ * @param device the device for the forward and backward passes
+ * @param skipSamples the sorted indices of samples that keep their position in the order but are not trained on
+ * @param reduceDtype the type to which leaf gradients, their sums and their mean are rounded
  */
 public record TrainSpec(
         long steps,
@@ -60,17 +60,18 @@ public record TrainSpec(
     }
 
     /**
-     * Learning rate over steps.
+     * A learning-rate schedule.
      *
-     * @param name shape
-     * @param warmupSteps steps of the linear rise
-     * @param minLr floor of the decay
-     * @param microSteps A of the original's indexing: the rate of step s (from 0) is f(s A + A - 1)
-     * @param decaySteps steps after which the decay has reached its floor; 0 for those of the run; as little part of the
-     *     recipe's digest as {@code steps}
+     * @param name the shape of the curve
+     * @param warmupSteps the length of the linear warm-up
+     * @param minLr the floor of the decay
+     * @param microSteps the factor A in Steel-LLM's micro-step indexing, in which zero-based step s has the rate
+     *     {@code f(s * A + A - 1)}
+     * @param decaySteps the step at which the decay reaches its floor, or 0 for the run's last step; not part of the
+     *     recipe's digest
      */
     public record Schedule(Shape name, long warmupSteps, double minLr, int microSteps, long decaySteps) {
-        /** A decay that ends with the run. */
+        /** Creates a schedule whose decay ends at the run's last step. */
         public Schedule(Shape name, long warmupSteps, double minLr, int microSteps) {
             this(name, warmupSteps, minLr, microSteps, 0);
         }
@@ -86,14 +87,14 @@ public record TrainSpec(
 
     /** Options of the loss. */
     public record Loss(Normalize normalize, double zLoss, double labelSmoothing, double logitScale) {
-        /** Over what the loss is a mean. */
+        /** Whether the loss is averaged over micro-batches or over tokens. */
         public enum Normalize implements Keyed {
             MICRO_BATCH,
             TOKEN
         }
     }
 
-    /** Arithmetic of forward and backward. */
+    /** The precision of the forward and backward passes. */
     public enum Precision implements Keyed {
         FP32,
         BF16_MIXED;
@@ -114,13 +115,13 @@ public record TrainSpec(
         }
     }
 
-    /** What computes forward and backward; the state of a run and its updates are the host's in any case. */
+    /** The device for the forward and backward passes. Optimizer state and updates always stay on the host. */
     public enum Device implements Keyed {
         CPU,
         CUDA
     }
 
-    /** What follows a loss or gradient that is not finite and comes out the same on another worker. */
+    /** The policy for a non-finite loss or gradient that another worker reproduces. */
     public enum NonFinite implements Keyed {
         STOP,
         SKIP
@@ -172,7 +173,6 @@ public record TrainSpec(
                 ReduceDtype.FP32);
     }
 
-    /** The same training with another type of reduction. */
     public TrainSpec withReduceDtype(ReduceDtype dtype) {
         return new TrainSpec(
                 steps,
@@ -194,17 +194,17 @@ public record TrainSpec(
                 dtype);
     }
 
-    /** The same training with other batches, of leaves of one micro-batch each and with all activations kept. */
+    /** Returns a copy with these batch sizes, one micro-batch per leaf and no activation checkpointing. */
     public TrainSpec withBatch(int globalBatch, int microBatch) {
         return with(steps, globalBatch, microBatch, 1, schedule, 0);
     }
 
-    /** The same training of samples that each count as so many sequences. */
+    /** Returns a copy whose batch sizes are multiplied by the number of sequences per sample. */
     public TrainSpec withRows(int ofSample) {
         return with(steps, globalBatch * ofSample, microBatch * ofSample, accumulate, schedule, recomputeLayers);
     }
 
-    /** The same training with so many steps; a decay that was to end with the run ends with them. */
+    /** Returns a copy with the given step count. If the decay length is unset, it is fixed to that count. */
     public TrainSpec withSteps(long known) {
         Schedule decay = schedule.decaySteps() == 0
                 ? new Schedule(schedule.name(), schedule.warmupSteps(), schedule.minLr(), schedule.microSteps(), known)
@@ -212,13 +212,16 @@ public record TrainSpec(
         return with(known, globalBatch, microBatch, accumulate, decay, recomputeLayers);
     }
 
-    /** The first steps of this training, with unchanged learning rates. */
+    /** Returns a copy that stops at step {@code last} and keeps the same learning rates. */
     public TrainSpec cutAt(long last) {
         // the first call fixes the end of the decay
         return withSteps(steps).withSteps(last);
     }
 
-    /** The same leaves, computed in other passes. {@code micro} must divide {@link #leafSequences}. */
+    /**
+     * Returns a copy with the same leaves but a different precision, micro-batch size and recomputation. {@code micro}
+     * must divide {@link #leafSequences}.
+     */
     public TrainSpec withPass(Precision products, int micro, int recomputed) {
         return new TrainSpec(
                 steps,
@@ -271,7 +274,7 @@ public record TrainSpec(
         return microBatch * accumulate;
     }
 
-    /** V: leaves of one step. */
+    /** Returns the number of leaves per step. */
     public int leaves() {
         return globalBatch / leafSequences();
     }

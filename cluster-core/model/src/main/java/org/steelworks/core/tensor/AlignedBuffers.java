@@ -4,11 +4,12 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 
 /**
- * The source of buffers handed to libtorch (or a {@link BufferSource}, which promises the same): direct, little-endian and starting at a 64-byte boundary, because
- * vectorised kernels may give other bits on other alignments and the JDK aligns direct buffers to 8 or 16 bytes only.
+ * Allocates buffers for libtorch: direct, little-endian and 64-byte aligned. {@link BufferSource} gives the same
+ * guarantees. The results of vectorised kernels can depend on alignment, and the JDK aligns direct buffers to only 8 or
+ * 16 bytes.
  */
 public final class AlignedBuffers {
-    /** Bytes of the boundary. */
+    /** The alignment in bytes. */
     public static final int ALIGNMENT = 64;
 
     private AlignedBuffers() {}

@@ -2,11 +2,11 @@ package org.steelworks.core.tensor;
 
 import java.nio.ByteBuffer;
 
-/** Bits of bfloat16: the upper half of an fp32. Pure. */
+/** Converts between fp32 and bfloat16, which is the upper half of an fp32. */
 public final class Bfloat16 {
     private Bfloat16() {}
 
-    /** Bits of {@code value}, rounded to nearest, ties to even, as libtorch's cast does; a NaN stays one. */
+    /** Converts to bfloat16 bits, rounding to nearest with ties to even as libtorch does. A NaN stays a NaN. */
     public static short of(float value) {
         int bits = Float.floatToRawIntBits(value);
         if (Float.isNaN(value)) {
@@ -16,15 +16,14 @@ public final class Bfloat16 {
         return (short) ((bits + 0x7fff + lowestKept) >>> 16);
     }
 
-    /** The value of bfloat16 bits, exact. */
+    /** Converts bfloat16 bits to a float exactly. */
     public static float value(short bits) {
         return Float.intBitsToFloat(bits << 16);
     }
 
     /**
-     * Narrows the fp32 elements from position to limit of {@code in} into {@code out}; moves neither position.
-     *
-     * @param out little-endian as {@code in}, room for as many bfloat16
+     * Converts the remaining fp32 elements of {@code in} to bfloat16 in {@code out}, which must have enough space. Both
+     * buffers are little-endian, and neither position changes.
      */
     public static void narrow(ByteBuffer in, ByteBuffer out) {
         int elements = in.remaining() / Float.BYTES;

@@ -3,9 +3,9 @@ package org.steelworks.core.tensor;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 
-/** Where large buffers come from: memory of this process alone, or memory that other processes of the machine can read. */
+/** Allocates large buffers, either in private memory or in memory shared with other processes on the machine. */
 public interface BufferSource {
-    /** Memory of this process alone. */
+    /** Allocates only private memory. */
     BufferSource PRIVATE = new BufferSource() {
         @Override
         public ByteBuffer allocate(long bytes) {
@@ -26,30 +26,30 @@ public interface BufferSource {
         public void renew(ByteBuffer buffer) {}
     };
 
-    /** A zeroed buffer with all the promises of {@link AlignedBuffers#allocate(long)}. Any thread. */
+    /** Allocates a zeroed buffer with the guarantees of {@link AlignedBuffers#allocate(long)}. Thread-safe. */
     ByteBuffer allocate(long bytes);
 
     /**
-     * A buffer with the same content for all who ask for that name on this machine: one memory for them where there is room, else one
-     * of this process. Waits while another process fills it.
+     * Returns a read-only buffer that is shared by all processes on this machine that request the same name. Falls back
+     * to a private copy if shared memory is short. Blocks while another process fills it.
      *
-     * @param name of the content: letters, digits and hyphens
+     * @param name identifies the content, using letters, digits and hyphens
      */
     default CommonBuffer common(String name, long bytes, CommonBuffer.Filler filler) throws IOException {
         return CommonBuffer.alone(bytes, filler);
     }
 
-    /** Whether other processes can read this buffer of the source, or a part of one, where it lies. Any thread. */
+    /** Returns whether other processes can read this buffer, or slice of a buffer, in place. Thread-safe. */
     boolean shares(ByteBuffer buffer);
 
-    /** Whether there is room now for so many bytes more that other processes can read. Any thread. */
+    /** Returns whether this many bytes of shared memory are available. Thread-safe. */
     boolean hasRoom(long bytes);
 
     /**
-     * What was sent so far from a buffer of this source is about to be overwritten: a receiver that has not read all of an item
-     * by now does not get it. To be called before the first such byte is written. Any thread.
+     * Invalidates the items sent from a buffer. Call before overwriting its first byte. A receiver that has not
+     * finished reading such an item does not get it. Thread-safe.
      *
-     * @param buffer or any part of it
+     * @param buffer a buffer from this source, or a slice of one
      */
     void renew(ByteBuffer buffer);
 }

@@ -3,22 +3,22 @@ package org.steelworks.core.tensor;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 
-/** A buffer that nobody changes any more, maybe one memory for several processes. Closing it gives it back. */
+/** An immutable buffer that several processes may share. Closing it releases this reference. */
 public interface CommonBuffer extends AutoCloseable {
-    /** Its content: to be read, and not after {@link #close}. */
+    /** Returns the content. It must not be modified, or read after {@link #close}. */
     ByteBuffer bytes();
 
     @Override
     void close();
 
-    /** Makes the content. */
+    /** Writes the initial content. */
     @FunctionalInterface
     interface Filler {
-        /** @param buffer zeroed, with all the promises of {@link AlignedBuffers#allocate(long)} */
+        /** @param buffer a zeroed buffer with the guarantees of {@link AlignedBuffers#allocate(long)} */
         void fill(ByteBuffer buffer) throws IOException;
     }
 
-    /** One in memory of this process alone. */
+    /** Creates and fills a buffer in private memory. */
     static CommonBuffer alone(long bytes, Filler filler) throws IOException {
         ByteBuffer buffer = AlignedBuffers.allocate(bytes);
         filler.fill(buffer);

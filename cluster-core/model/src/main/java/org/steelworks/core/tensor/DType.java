@@ -1,6 +1,6 @@
 package org.steelworks.core.tensor;
 
-/** Element types that cross module borders and files; all little-endian. */
+/** The element types used between modules and in files. All are little-endian. */
 public enum DType {
     F32(4),
     BF16(2),

@@ -2,7 +2,7 @@ package org.steelworks.core.tensor;
 
 import java.util.List;
 
-/** Extents of a tensor, slowest first. */
+/** The dimensions of a tensor, outermost first. */
 public record Shape(List<Long> extents) {
     public Shape {
         extents = List.copyOf(extents);

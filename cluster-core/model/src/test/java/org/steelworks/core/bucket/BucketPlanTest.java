@@ -26,7 +26,7 @@ class BucketPlanTest {
 
     @Test
     void shouldHaveRoomForAModelOfSeventyBillionParameters() {
-        // 70.55 billion parameters by 2^20; the last bucket of each vector may be shorter
+        // 70.55 billion parameters divided by 2^20, plus partial buckets at the ends of vectors.
         assertThat(BucketPlan.of(model(80)).size()).isBetween(67_285, 67_700);
     }
 

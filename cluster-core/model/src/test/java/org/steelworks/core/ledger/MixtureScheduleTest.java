@@ -98,7 +98,7 @@ class MixtureScheduleTest {
         assertThatThrownBy(() -> new WeightChange(0, List.of(0L, 0L))).isInstanceOf(IllegalArgumentException.class);
     }
 
-    /** One of four rests. */
+    /** Returns random weights, of which about one in four is zero. */
     private static List<Long> weights(Random random, int sets) {
         List<Long> weights = new ArrayList<>();
         for (int set = 0; set < sets; set++) {

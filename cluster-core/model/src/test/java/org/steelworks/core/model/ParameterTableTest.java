@@ -27,7 +27,7 @@ class ParameterTableTest {
                 .build();
     }
 
-    /** Counts of the original's modules at the published size. */
+    /** The parameter counts of Steel-LLM's modules at the published size. */
     @ParameterizedTest
     @CsvSource({
         "RAW, RAW, 819264768",

@@ -14,7 +14,7 @@ import org.steelworks.core.testkit.SeedExtension;
 import org.steelworks.core.testkit.TestModels;
 import org.steelworks.core.testkit.WrongInputs;
 
-/** A recipe with any fault is refused as one. */
+/** Fuzzes the recipe reader. Every invalid input must be rejected with a {@link RecipeException}. */
 @ExtendWith(SeedExtension.class)
 class WrongRecipeTest implements Fuzzed {
     private static final long MOST_MEMORY = 64L << 20;

@@ -11,7 +11,7 @@ class RunKindTest {
         assertThat(RunKind.ofJob("pretrain").trains()).isTrue();
     }
 
-    /** Nodes of two builds may be in one cluster while it is renewed, and a page must show all of its jobs. */
+    /** A cluster may mix two builds during a rolling upgrade, and the dashboard must still show every job. */
     @Test
     void shouldTakeAKindOfANewerBuildForTraining() {
         assertThat(RunKind.of("distill")).isEmpty();

@@ -125,7 +125,7 @@ class SpecDigestTest {
                 .isNotEqualTo(digest);
     }
 
-    /** Sets with the contents "content 0" and, in folders that end with y or two, "content 1". */
+    /** Returns the digest of a two-set mixture. Folders named y or two have "content 1", and the others "content 0". */
     private static String mixture(String first, double weight, String second, double other) {
         RunSpec.Training spec = run("/a", 20, 3407, ONE, 3);
         Map<String, String> contents =

@@ -6,12 +6,18 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A test of wrong inputs whose readers are also given to the {@link Fuzzer}. */
+/** A malformed-input test whose readers are also run by the {@link Fuzzer}. */
 public interface Fuzzed {
-    /** Called in the fuzzer's process, on an instance that JUnit has not prepared; what it opens ends with that process. */
+    /**
+     * Creates the readers to fuzz. The fuzzer's process calls this on an instance that JUnit has not initialised.
+     * Opened resources last until that process exits.
+     */
     List<WrongInputs> readers(Path folder) throws Exception;
 
-    /** The short form is the test that calls {@link WrongInputs#give} with the same readers. */
+    /**
+     * Runs the coverage-guided fuzzer. Each implementing test also has a quick variant that calls
+     * {@link WrongInputs#give}.
+     */
     @Test
     @Tag("long")
     default void shouldStandUpToAFuzzer(@TempDir Path folder) throws Exception {

@@ -15,8 +15,9 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Has Jazzer search, guided by coverage, for an input that a reader is not up to, in a process with a capped heap. The first byte of
- * an input chooses the reader. It tries a fixed number of inputs, or runs for {@code -Dsteel.fuzz.seconds=N}. It continues after a finding.
+ * Runs the coverage-guided fuzzer Jazzer against a test's readers, in a process with a capped heap. The first byte of
+ * an input selects the reader. It tries a fixed number of inputs, or runs for {@code -Dsteel.fuzz.seconds=N}, and
+ * continues after a finding.
  */
 public final class Fuzzer {
     private static final int ORDINARY_INPUTS = 1_000;
@@ -31,12 +32,12 @@ public final class Fuzzer {
     /** The property with a pattern for the names of the readers to fuzz, in tests that name their readers. */
     public static final String ONLY = "steel.fuzz.only";
 
-    /** In the fuzzer's process. */
+    /** Populated only in the fuzzer's process. */
     private static final List<WrongInputs> READERS = new ArrayList<>();
 
     private Fuzzer() {}
 
-    /** Fails with what was found; the input stays in {@code target/fuzz}. */
+    /** Runs the fuzzer and fails on any finding. Failing inputs are kept in {@code target/fuzz}. */
     static void run(Class<? extends Fuzzed> test, Path folder) throws IOException, InterruptedException {
         int seconds = Integer.getInteger("steel.fuzz.seconds", 0);
         Files.createDirectories(folder.resolve(CORPUS));
@@ -77,11 +78,11 @@ public final class Fuzzer {
         command.add("--target_class=" + Fuzzer.class.getName());
         command.add("--keep_going=" + MAX_FINDINGS);
         command.addAll(List.of("--instrumentation_includes=" + GUIDES, "--custom_hook_includes=" + GUIDES));
-        // patterns in a recipe are meant to be patterns
+        // Recipes contain user-supplied regular expressions by design.
         command.add("--disabled_hooks=com.code_intelligence.jazzer.sanitizers.RegexInjection");
         Path findings = Files.createDirectories(Path.of("target", "fuzz").toAbsolutePath());
         command.add("-artifact_prefix=" + findings.resolve(test.getSimpleName() + "-"));
-        // libFuzzer takes the seed 0 for none
+        // libFuzzer treats seed 0 as unset.
         command.addAll(List.of("-seed=" + (Long.getLong("steel.seed", 0) + 1), "-max_len=65536", "-timeout=60"));
         command.add(seconds > 0 ? "-max_total_time=" + seconds : "-runs=" + ORDINARY_INPUTS);
         command.add(CORPUS);

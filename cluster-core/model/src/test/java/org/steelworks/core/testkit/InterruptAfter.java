@@ -6,7 +6,7 @@ import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** Fails a test that takes longer, with the stacks of all threads at that moment: a hang becomes an answer. */
+/** Interrupts and fails a test that exceeds a timeout. The failure includes a thread dump for diagnosing the hang. */
 @Target({ElementType.TYPE, ElementType.METHOD})
 @Retention(RetentionPolicy.RUNTIME)
 @ExtendWith(InterruptAfterExtension.class)

@@ -5,7 +5,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.agrona.concurrent.EpochClock;
 import org.agrona.concurrent.NanoClock;
 
-/** A clock that stands still until it is told to go on. Any thread. */
+/** A clock that moves only when {@link #advance} is called. Thread-safe. */
 public final class ManualClock implements NanoClock, EpochClock {
     private final AtomicLong nowNs;
 

@@ -8,8 +8,8 @@ import java.util.List;
 import java.util.Random;
 
 /**
- * Makes wrong input out of valid samples: bits flipped, parts cut out, doubled, repeated or taken from another sample, and
- * numbers, binary or written out, in place of which extreme ones stand. Equal seeds give equal inputs.
+ * Generates malformed inputs from valid samples. It flips bits, deletes and repeats ranges, splices in other samples,
+ * and replaces binary or textual numbers with extreme values. The same seed gives the same inputs.
  */
 public final class Mutator {
     private static final int LONGEST = 1 << 16;
@@ -39,7 +39,7 @@ public final class Mutator {
         this.random = random;
     }
 
-    /** The next wrong input, of 64 KiB at most; now and then it is still a valid one. */
+    /** Returns the next mutated input, of at most 64 KiB. It may happen to be valid. */
     public byte[] next() {
         byte[] bytes = sample().clone();
         for (int i = random.nextInt(4); i >= 0; i--) {
@@ -93,7 +93,7 @@ public final class Mutator {
         return Arrays.copyOfRange(other, from, from + random.nextInt(other.length - from + 1));
     }
 
-    /** Little or big endian, in four or eight bytes. */
+    /** Encodes an extreme number in four or eight bytes with a random byte order. */
     private byte[] number() {
         long number = NUMBERS[random.nextInt(NUMBERS.length)];
         int length = random.nextBoolean() ? Integer.BYTES : Long.BYTES;
@@ -105,7 +105,7 @@ public final class Mutator {
         return bytes;
     }
 
-    /** Another number in place of the next one that stands there in digits. */
+    /** Replaces the next run of digits with an extreme number. */
     private byte[] writtenNumber(byte[] bytes, int from) {
         int start = from;
         while (start < bytes.length && !isDigit(bytes[start])) {

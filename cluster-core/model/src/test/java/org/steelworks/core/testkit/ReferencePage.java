@@ -15,7 +15,7 @@ public final class ReferencePage {
     /** The first line of every generated page. */
     public static final String MARK = "<!-- Generated from the code. CONTRIBUTING.md says how to update this page. -->";
 
-    /** Characters of a line outside tables. */
+    /** The maximum line length outside tables. */
     public static final int WIDTH = 120;
 
     private final StringBuilder text = new StringBuilder(MARK).append('\n');

@@ -7,8 +7,8 @@ import org.junit.jupiter.api.extension.ParameterResolver;
 import org.junit.jupiter.api.extension.TestExecutionExceptionHandler;
 
 /**
- * Gives a test its {@link Random}. The seed follows from the test's name and {@code -Dsteel.seed} (0 if absent), so a
- * run repeats, and another number gives other schedules; a failure names it.
+ * Injects a {@link Random} into a test. The seed derives from the test's name and {@code -Dsteel.seed} (default 0), so
+ * runs are reproducible. A failure reports the seed.
  */
 public final class SeedExtension implements ParameterResolver, TestExecutionExceptionHandler {
     private static final String PROPERTY = "steel.seed";

@@ -5,7 +5,7 @@ import org.steelworks.core.spec.FeedForwardSpec;
 import org.steelworks.core.spec.MlpKind;
 import org.steelworks.core.spec.ModelSpec;
 
-/** The architecture of tests that need just any model. */
+/** A default architecture for tests in which the model does not matter. */
 public final class TestModels {
     private TestModels() {}
 

@@ -14,8 +14,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /**
- * Gives a reader wrong inputs that {@link Mutator} makes of valid samples. Each must give a result or the reader's own
- * refusal, within 2 s of processor time and a bounded memory. {@code -Dsteel.inputs=N} gives N times as many inputs.
+ * Feeds a reader malformed inputs that {@link Mutator} derives from valid samples. For each input, the reader must
+ * return or throw its designated exception, within 2 s of CPU time and an allocation limit. {@code -Dsteel.inputs=N}
+ * multiplies the number of inputs by N.
  */
 public final class WrongInputs {
     private static final long MOST_NANOS = 2_000_000_000L;
@@ -35,11 +36,9 @@ public final class WrongInputs {
     }
 
     /**
-     * Wrong inputs of one kind.
-     *
-     * @param samples valid inputs, made by the product's own writers
-     * @param refusal the only exception that the reader may throw, null for none
-     * @param mostMemory bytes that reading one input may allocate, all in all
+     * @param samples valid inputs, produced by the project's own writers
+     * @param refusal the only exception type that the reader may throw, or null for none
+     * @param mostMemory the maximum total bytes allocated while reading one input
      */
     public WrongInputs(List<byte[]> samples, Class<? extends Exception> refusal, long mostMemory, Reader reader) {
         this.samples = samples;
@@ -53,9 +52,9 @@ public final class WrongInputs {
     }
 
     /**
-     * Fails at the first input that the reader is not up to, and shows it.
+     * Runs the reader on mutated inputs, and fails with the first one that it mishandles.
      *
-     * @param ordinary inputs in an ordinary run
+     * @param ordinary the number of inputs before scaling by {@code steel.inputs}
      */
     public void give(int ordinary, Random random) throws InterruptedException {
         Mutator mutator = new Mutator(samples, random);
@@ -70,7 +69,7 @@ public final class WrongInputs {
             }
             return null;
         });
-        // a thread of its own, as one that hangs cannot be stopped
+        // Use a daemon thread, because a hung reader cannot be stopped.
         Thread thread = new Thread(all, "wrong-inputs");
         thread.setDaemon(true);
         thread.start();
@@ -95,9 +94,9 @@ public final class WrongInputs {
         }
     }
 
-    /** Fails where the reader is not up to this one. */
+    /** Fails if the reader mishandles this input. */
     void check(byte[] input) {
-        // the first input that takes a path pays for loading its classes
+        // Retry once, because the first input on a code path pays for class loading.
         if (read(input).isPresent()) {
             read(input).ifPresent(cost -> {
                 throw new AssertionError(shown(input) + " took " + cost);
@@ -105,7 +104,7 @@ public final class WrongInputs {
         }
     }
 
-    /** What it cost, where that is too much. */
+    /** Reads an input. Returns its time and memory cost if either exceeds the limit. */
     private Optional<String> read(byte[] input) {
         long memory = THREADS.getCurrentThreadAllocatedBytes();
         long time = THREADS.getCurrentThreadCpuTime();

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 class WrongInputsTest {
     private static final byte[] SAMPLE = "steps: 200, seed: 42".getBytes(UTF_8);
 
-    /** Fails at one word, which chance does not find. */
+    /** A reader that fails only on one keyword, which random mutation would not find. */
     private static final class Hidden implements Fuzzed {
         @Override
         public List<WrongInputs> readers(Path folder) {

@@ -8,11 +8,11 @@ import org.steelworks.core.generation.BlameRule;
 import org.steelworks.core.protocol.StepNotice;
 
 /**
- * What members say when a step does not end in time, and whom that speaks against. A round ends with another generation; rounds
- * count for as long as it is the same step.
+ * Collects members' reports of an overdue step, to decide which member to blame. A round of complaints ends with a
+ * generation change. Rounds accumulate while the same step stays overdue.
  */
 final class Complaints {
-    /** Complaints of one step are collected for so long before anybody is blamed. */
+    /** How long complaints about a step are collected before a member is blamed. */
     static final long COMPLAINT_NS = 300_000_000L;
 
     private final Map<Integer, BlameRule.Complaint> heard = new TreeMap<>();
@@ -21,7 +21,7 @@ final class Complaints {
     private long sinceNs;
     private int rounds;
 
-    /** @param member index of who complains */
+    /** @param member the index of the complaining member */
     void heard(int member, StepNotice.Overdue overdue, long nowNs) {
         if (heard.isEmpty()) {
             sinceNs = nowNs;
@@ -33,33 +33,33 @@ final class Complaints {
         heard.put(member, new BlameRule.Complaint(member, overdue.missing()));
     }
 
-    /** Whether nobody else is waited for. */
+    /** Whether the collection period has expired. */
     boolean due(long nowNs) {
         return !heard.isEmpty() && nowNs - sinceNs >= COMPLAINT_NS;
     }
 
-    /** The one whom all others miss. */
+    /** Returns the member that all others report missing. */
     Optional<Integer> silent(int members) {
         return BlameRule.missedByAll(members, heard.values());
     }
 
-    /** The generation is given up for what was said. */
+    /** Ends the round when its complaints cause the generation to be abandoned. */
     void endRound() {
         lastRound = List.copyOf(heard.values());
         rounds++;
     }
 
-    /** Whom to leave out after the last round. */
+    /** Decides which member to expel, based on the last round. */
     BlameRule verdict(int members) {
         return BlameRule.decide(members, lastRound, rounds);
     }
 
-    /** Another generation begins: complaints of this one count no more. */
+    /** Discards the current complaints when the generation changes. */
     void clear() {
         heard.clear();
     }
 
-    /** A step was decided: what was said of it, or of those before, is settled. */
+    /** Resolves complaints about the decided step or an earlier one. */
     void decided(long decided) {
         if (decided > step) {
             rounds = 0;
@@ -69,7 +69,7 @@ final class Complaints {
         }
     }
 
-    /** This process stood still for so long itself. */
+    /** Extends the collection period by the length of a pause of this process. */
     void heldUp(long ns) {
         sinceNs += ns;
     }
@@ -79,7 +79,7 @@ final class Complaints {
         return step;
     }
 
-    /** When the round's first complaint came. */
+    /** Returns the arrival time of the round's first complaint. */
     long sinceNs() {
         return sinceNs;
     }

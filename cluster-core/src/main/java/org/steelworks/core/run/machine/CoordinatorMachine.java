@@ -13,16 +13,18 @@ import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.run.machine.RunNotice.Type;
 
 /**
- * The coordinator's half of the step protocol: pure, single-threaded, driven by inputs with a time and acting through a
- * {@link CoordinatorPort}. It forms generations and is not on the path of a step.
+ * The coordinator's side of the step protocol: a pure, single-threaded state machine that takes timestamped inputs and
+ * acts through a {@link CoordinatorPort}. It forms generations and is not on the critical path of a step.
  *
- * <p>Legal transitions: WAITING → STOPPING (enough workers, or a loss) → FINDING_BASE (no holder of some bucket) →
- * JOURNALING → FORMING (plan sent) → RUNNING (all ready) → ENDING (all finished the last step) → ENDED. A loss, a
- * joiner, a stop or a step that does not end leads from any of the middle ones back to STOPPING. Everything sent is
- * sent again until answered. STOPPING returns to WAITING while recorded steps depend on {@link MissingHolders}. Answers to older generations are dropped.
+ * <p>Legal transitions: WAITING → STOPPING (enough workers, or a lost worker) → FINDING_BASE (if some bucket has no
+ * holder) → JOURNALING → FORMING (plan sent) → RUNNING (all ready) → ENDING (all finished the last step) → ENDED. A
+ * lost worker, a new worker, a stop request or a stalled step leads from any intermediate phase back to STOPPING.
+ * STOPPING returns to WAITING while recorded steps depend on {@link MissingHolders}. Messages are resent until
+ * answered, and answers for older generations are dropped.
  *
- * <p>This class makes the transitions. {@link Membership} tracks workers, {@link ProgressWatch} detects failures, {@link GenerationPlanner}
- * plans generations, {@link StepRecorder} feeds the ledger, and {@link RunSaves} collects checkpoints.
+ * <p>This class makes the transitions. {@link Membership} tracks workers, {@link ProgressWatch} detects failures,
+ * {@link GenerationPlanner} plans generations, {@link StepRecorder} feeds the ledger, and {@link RunSaves} collects
+ * checkpoints.
  */
 public final class CoordinatorMachine {
     /** Phases of a run. */
@@ -37,14 +39,20 @@ public final class CoordinatorMachine {
         ENDED
     }
 
-    /** Least time that a worker gets to answer Stop. One whose heartbeats still arrive gets the time of a silent worker. */
+    /**
+     * The minimum time that a worker has to answer Stop. A worker that still sends heartbeats gets the full silence
+     * timeout.
+     */
     public static final long STOP_ANSWER_NS = 1_000_000_000L;
 
     private static final long RESEND_NS = 200_000_000L;
 
-    /** Processes that end by a fault of their own without a step between before the run is given up. */
+    /** The run fails after this many worker crashes with no step in between. */
     private static final int CRASH_TRIES = 3;
-    /** No input comes for so long only when this process itself was held up: nobody else is late then. */
+    /**
+     * A gap this long between ticks means that this process was paused, so it does not count towards any worker's
+     * timeout.
+     */
     private static final long PAUSE_NS = 500_000_000L;
 
     private final RunPlanSettings settings;
@@ -74,8 +82,8 @@ public final class CoordinatorMachine {
     private long tickedNs = -1;
 
     /**
-     * @param recorded last step that the ledger already has; it is compared with the replay, not written again
-     * @param published step of the newest published checkpoint, 0 for none
+     * @param recorded the last step in the ledger. Replayed steps are compared with the ledger, not rewritten
+     * @param published the step of the newest published checkpoint, or 0 if there is none
      */
     public CoordinatorMachine(RunPlanSettings settings, CoordinatorPort port, long recorded, long published) {
         this.settings = settings;
@@ -98,7 +106,7 @@ public final class CoordinatorMachine {
         return phase;
     }
 
-    /** The plan in force, or null before the first generation. */
+    /** Returns the current plan, or null before the first generation. */
     public GenerationPlan plan() {
         return generations.plan();
     }
@@ -108,7 +116,7 @@ public final class CoordinatorMachine {
         return generations.number();
     }
 
-    /** Last step whose decision was handed to ledger and metrics in this history; -1 before the first generation. */
+    /** Returns the last step passed to the ledger and metrics since any rollback, or -1 before the first generation. */
     public long accepted() {
         return history.accepted();
     }
@@ -118,12 +126,12 @@ public final class CoordinatorMachine {
         return workers.contains(member);
     }
 
-    /** Takes the durable state of the run, before any other input. */
+    /** Returns the component that restores the run's durable state. Use it before any other input. */
     public Takeover takeover() {
         return takeover;
     }
 
-    /** Takes the inputs about checkpoints that change no phase. */
+    /** Returns the component that handles the checkpoint inputs that do not change the phase. */
     public RunSaves saves() {
         return saves;
     }
@@ -138,9 +146,12 @@ public final class CoordinatorMachine {
         lastSendNs = nowNs;
     }
 
-    // ---- changes of the data, and chapters
+    // ---- data changes and chapters
 
-    /** The data were changed, durably: that comes in with the next generation, which is formed now if the run is training. */
+    /**
+     * Handles a durable data change. It takes effect with the next generation, which is formed now if the run is
+     * training.
+     */
     public void onDataWaits(long nowNs) {
         data.changed();
         if (phase == Phase.RUNNING) {
@@ -148,7 +159,7 @@ public final class CoordinatorMachine {
         }
     }
 
-    /** Another node feeds the run. Members learn its address with the next generation. */
+    /** Handles a move of the feed to another node. Members receive its address with the next generation. */
     public void onFeedMoved(Reason why, long nowNs) {
         if (phase == Phase.RUNNING || phase == Phase.FORMING) {
             change(why, nowNs);
@@ -158,8 +169,8 @@ public final class CoordinatorMachine {
     }
 
     /**
-     * The run resumes after {@code step}, with workers of another fingerprint or because later state is in doubt. Later records are
-     * dropped. Allowed only while the run waits without any worker, or is in doubt.
+     * Begins a chapter after {@code step}, because the workers have another fingerprint or later state is suspect.
+     * Later records are dropped. Allowed only while the run is waiting with no workers, or has a {@link Doubt}.
      */
     public void onChapter(long step) {
         if (workers.doubt() != null) {
@@ -177,7 +188,7 @@ public final class CoordinatorMachine {
 
     // ---- membership
 
-    /** A worker offers itself. It is in generation {@code inGeneration}, or in none if that is 0. */
+    /** Registers a worker. {@code inGeneration} is its current generation, or 0 if it has none. */
     public void onRegistered(Member member, long inGeneration, long nowNs) {
         if (phase == Phase.ENDED) {
             port.release(member, "the run has ended");
@@ -216,13 +227,13 @@ public final class CoordinatorMachine {
         }
     }
 
-    /** A worker's process has ended by no fault of its own, such as by a kill. */
+    /** Handles a worker process that exited without crashing, for example because it was killed. */
     public void onExited(Member member, Reason why, long nowNs) {
         workers.missing().resolve(member);
         leftRun(member, why, nowNs);
     }
 
-    /** A worker cannot be reached any more. Its process may be alive, and may register again with its state. */
+    /** Handles an unreachable worker. Its process may still be alive and may register again with its state. */
     public void onMissing(Member member, Reason why, long nowNs) {
         if (workers.contains(member)) {
             workers.missing().add(member);
@@ -230,7 +241,10 @@ public final class CoordinatorMachine {
         }
     }
 
-    /** While members are missing and recorded steps are at stake: their workers and those of the newest generation. Else empty. */
+    /**
+     * Returns the workers that may hold unsaved steps: the missing ones and those of the newest generation. Empty if no
+     * member is missing or every recorded step is in a checkpoint.
+     */
     public Set<WorkerId> possibleHolders() {
         return workers.possibleHolders();
     }
@@ -264,7 +278,10 @@ public final class CoordinatorMachine {
         }
     }
 
-    /** A registered worker is being drained, or is one too many. It is released at once if others hold all state, otherwise after a checkpoint. */
+    /**
+     * Handles a registered worker that is being drained or is surplus. It is released at once if other workers hold all
+     * state, otherwise after a checkpoint.
+     */
     public void onLeaving(Member member, Reason why, long nowNs) {
         workers.drain(member, why);
         if (intent.isEnding()) {
@@ -281,12 +298,12 @@ public final class CoordinatorMachine {
 
     // ---- ending before the last step
 
-    /** The user wants the run to stop: a checkpoint of the last decided step, then the end. */
+    /** Handles the user's stop request: saves the last decided step and ends the run. */
     public void onStopRequested(long nowNs) {
         endWith(ReasonCode.STOP_REQUESTED.of(), nowNs);
     }
 
-    /** The run's node ends: the same, so that nothing is computed again when the run goes on. */
+    /** Handles a shutdown of the run's node: saves the last decided step, so that nothing is recomputed on resume. */
     public void onSuspended(long nowNs) {
         endWith(ReasonCode.SUSPENDED.of(), nowNs);
     }
@@ -306,19 +323,22 @@ public final class CoordinatorMachine {
         }
         intent.end(why);
         switch (phase) {
-            // nobody has state that is newer than the newest checkpoint
+            // No worker has state newer than the newest checkpoint.
             case WAITING, FINDING_BASE -> {
                 if (workers.doubt() == null) {
                     end(history.published(), false);
                 }
             }
             case FORMING, JOURNALING, RUNNING -> change(why, nowNs);
-            // STOPPING looks at it once the answers are in; ENDING has nothing but the checkpoint left to do
+            // STOPPING checks the intent once all reports have arrived. ENDING only has the checkpoint left to write.
             case STOPPING, ENDING, ENDED -> {}
         }
     }
 
-    /** For people, why no checkpoint gets onto the disk or which workers the run waits for; otherwise empty. */
+    /**
+     * Returns a user-facing reason why saves are failing or which workers the run is waiting for. Empty if neither
+     * applies.
+     */
     public Reason trouble() {
         return workers.awaitsHolders() ? workers.holderWait() : intent.saveTrouble();
     }
@@ -351,7 +371,10 @@ public final class CoordinatorMachine {
         someoneLate = true;
     }
 
-    /** Whether members are being stopped though none of them was late: links that are not open yet may just be slow to open. */
+    /**
+     * Whether members are being stopped for a reason other than a timeout. In that case, unopened links may simply be
+     * slow to open.
+     */
     public boolean stopsInTime() {
         return phase == Phase.STOPPING && !someoneLate;
     }
@@ -397,7 +420,7 @@ public final class CoordinatorMachine {
         }
     }
 
-    /** The newest valid checkpoint, or the beginning. */
+    /** Receives the result of the search for a base: the newest valid checkpoint, or the initial weights. */
     public void onBaseFound(Base base, Reason why, long nowNs) {
         if (phase != Phase.FINDING_BASE) {
             return;
@@ -406,7 +429,7 @@ public final class CoordinatorMachine {
         planner.form(base, why);
     }
 
-    /** The plan is durable. */
+    /** Sends out the pending plan once it is durable. */
     public void onJournaled(long generation, long nowNs) {
         if (!generations.onJournaled(generation) || phase != Phase.JOURNALING) {
             return;
@@ -420,9 +443,9 @@ public final class CoordinatorMachine {
         generations.sendPlan(port);
     }
 
-    // ---- notices of members
+    // ---- notices from members
 
-    /** What a member says of its own accord. */
+    /** Handles an unsolicited message from a member. */
     public void onNotice(Member member, StepNotice notice, long nowNs) {
         boolean current = generations.isNewest(notice.generation())
                 && generations.includes(member)
@@ -466,7 +489,10 @@ public final class CoordinatorMachine {
         }
     }
 
-    /** Those that stood in for members without state hold less from now on, and the sums are shared out anew. */
+    /**
+     * Forms a new generation once all members have their state, which relieves temporary holders and rebalances the
+     * reduction.
+     */
     private void onSettled(Member member, long nowNs) {
         if (workers.settled(member) && phase == Phase.RUNNING && !last.hasBegun()) {
             change(ReasonCode.STATE_COPIED.of(), nowNs);
@@ -488,7 +514,7 @@ public final class CoordinatorMachine {
         }
     }
 
-    /** Ledger and metrics have all steps up to {@code step} on disk. */
+    /** Called when the ledger and metrics have all steps up to {@code step} on disk. */
     public void onRecorded(long step, long nowNs) {
         recorder.onRecorded(step, plan());
         tryEnd(nowNs);
@@ -541,7 +567,7 @@ public final class CoordinatorMachine {
         }
     }
 
-    /** The end without a further checkpoint: there is no state, it is doubtful, or it was saved just now. */
+    /** Fails the run without another checkpoint, because its state is absent, suspect or already saved. */
     private void fail(Reason why) {
         close(Type.FAILED, accepted(), why);
         port.failed(why);
@@ -574,7 +600,9 @@ public final class CoordinatorMachine {
         }
     }
 
-    /** Replicas differ, and it is unknown which is wrong: the run rolls back to where all were equal. */
+    /**
+     * Handles diverged replicas. It is unknown which is wrong, so the run rolls back to a step at which all matched.
+     */
     private void onDiffers(Member member, StepNotice.Differs said, long nowNs) {
         if (generations.size() <= said.primary()) {
             return;
@@ -584,7 +612,7 @@ public final class CoordinatorMachine {
         enter(Phase.WAITING, nowNs);
     }
 
-    /** From where on the state is in doubt, until a chapter has begun before that; else null. */
+    /** Returns the pending rollback of suspect state, or null if there is none. Beginning a chapter clears it. */
     public Doubt doubt() {
         return workers.doubt();
     }
@@ -597,7 +625,7 @@ public final class CoordinatorMachine {
 
     // ---- time
 
-    /** Sends again what is not answered and gives up on who is silent. Call every few tens of milliseconds. */
+    /** Resends unanswered messages and expels silent workers. Call every few tens of milliseconds. */
     public void onTick(long nowNs) {
         long elapsedNs = tickedNs < 0 ? 0 : nowNs - tickedNs;
         tickedNs = nowNs;
@@ -657,7 +685,7 @@ public final class CoordinatorMachine {
             change(ReasonCode.SAVE_RETRIED.of(), nowNs);
             return;
         }
-        // once the files have all parts of the last checkpoint, the run needs no worker any more
+        // Once storage has all parts of the last checkpoint, the run no longer needs its workers.
         if (!(finished && saves.isPublishing()) && replacesDeadOrHung(nowNs)) {
             return;
         }

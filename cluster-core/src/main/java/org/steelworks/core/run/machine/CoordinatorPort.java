@@ -8,63 +8,80 @@ import org.steelworks.core.generation.StableStep;
 import org.steelworks.core.protocol.WorkerProtocol;
 import org.steelworks.core.reason.Reason;
 
-/** What a {@link CoordinatorMachine} causes. Every call returns at once; answers come back as inputs of the machine. */
+/**
+ * The side effects of a {@link CoordinatorMachine}. Calls never block, and their results come back as inputs to the
+ * machine.
+ */
 public interface CoordinatorPort {
-    /** Ask a worker to stop generations up to {@code number}; answered by a stop report. */
+    /** Asks a worker to stop generations up to {@code number}. The worker replies with a stop report. */
     void stop(Member member, long number);
 
-    /** Send a generation's plan to one of its members; answered by Ready. */
+    /** Sends a generation's plan to one of its members, which replies with Ready. */
     void plan(Member member, GenerationPlan plan);
 
-    /** Tell a member that ledger and metrics have all steps up to {@code step}. */
+    /** Notifies a member that the ledger and metrics have all steps up to {@code step}. */
     void acknowledge(Member member, long step);
 
-    /** Tell a member to save the state after {@code step}. */
+    /** Asks a member to save the state after {@code step}. */
     void save(Member member, long generation, long step);
 
-    /** Whether a member runs on the coordinator's node, so that its silence cannot be the network's. */
+    /** Whether a member runs on the coordinator's node, in which case a network fault cannot explain its silence. */
     boolean isLocal(Member member);
 
-    /** Let a worker go: the run has ended or does not want it. */
+    /** Releases a worker because the run has ended or no longer needs it. */
     void release(Member member, String reason);
 
-    /** Have a worker's node kill and restart its process. */
+    /** Asks a worker's node to kill and restart the worker's process. */
     void expel(Member member, Reason reason);
 
-    /** The same for a worker that the coordinator does not hear. If its node still hears it, it keeps its process and its state. */
+    /**
+     * Like {@link #expel}, for a worker whose heartbeats do not reach the coordinator. If they still reach its own
+     * node, the worker keeps its process and state.
+     */
     void expelIfSilent(Member member, Reason reason);
 
-    /** Make a plan durable before anybody hears of it; answered by journaled. */
+    /** Makes a plan durable before any member receives it. Completes with {@link CoordinatorMachine#onJournaled}. */
     void journal(GenerationPlan plan);
 
-    /** Make durable where changes of the data that wait come in; before the plan that is journalled next. */
+    /**
+     * Persists the point at which pending data changes take effect. It must be durable before the next journalled plan.
+     */
     void placeData(DataPlace place);
 
-    /** Find the newest valid checkpoint, or the beginning; answered by baseFound. */
+    /**
+     * Finds the newest valid checkpoint, or falls back to the initial weights. Completes with
+     * {@link CoordinatorMachine#onBaseFound}.
+     */
     void findBase();
 
-    /** Write steps to ledger and metrics, in order; answered by recorded once durable. */
+    /**
+     * Writes steps to the ledger and metrics, in order. Completes with {@link CoordinatorMachine#onRecorded} once they
+     * are durable.
+     */
     void record(List<StableStep> steps);
 
-    /** Add the result of its validation to the last recorded step, which lacks it. */
+    /** Adds the missing validation loss to the last recorded step. */
     void recordValidation(long step, double loss);
 
     /**
-     * Hand a member's part to the checkpoint that is being collected; answered by published or publishFailed once all are in.
+     * Adds a member's part to the checkpoint being collected. Once all parts have arrived, completes with
+     * {@link CoordinatorMachine#onPublished} or {@link RunSaves#onFailed}.
      *
-     * @param timed whether the checkpoint must not evict the scheduled ones
+     * @param timed whether this is a timed checkpoint, which must not evict scheduled ones
      */
     void part(WorkerProtocol.PartReport part, boolean timed);
 
-    /** Give up the checkpoint of a step and remove its parts; not answered. */
+    /** Abandons the checkpoint of a step and removes its parts. There is no reply. */
     void abandonSave(long step);
 
-    /** Tell the run's event file and whoever watches. */
+    /** Publishes an event to the run's event file and to subscribers. */
     void event(RunNotice notice);
 
-    /** The run ended at {@code step}; {@code completed} is false where it was stopped before its last step. */
+    /**
+     * Reports that the run ended at {@code step}. {@code completed} is false if it was stopped before its last step.
+     */
     void ended(long step, boolean completed);
 
-    /** The run cannot go on. */
+    /** Reports that the run cannot continue. */
     void failed(Reason reason);
 }

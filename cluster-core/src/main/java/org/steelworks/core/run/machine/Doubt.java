@@ -5,9 +5,9 @@ import org.steelworks.core.generation.Member;
 import org.steelworks.core.reason.Reason;
 
 /**
- * Why the run must roll back: replicas of its state differ, or it has read a damaged shard.
+ * The cause of a rollback: replicas have diverged, or the run has read a corrupt shard.
  *
- * @param trusted last step whose state is not in doubt
- * @param members one of which has the wrong state; empty where the data was wrong
+ * @param trusted the last step whose state is known to be good
+ * @param members the suspects, one of which has the wrong state. Empty if the data was at fault
  */
 public record Doubt(long trusted, Reason reason, List<Member> members) {}

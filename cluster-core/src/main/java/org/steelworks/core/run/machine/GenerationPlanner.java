@@ -45,7 +45,10 @@ final class GenerationPlanner {
     private final PendingData data;
     private final StopIntent intent;
     private final NonFiniteTries nonFinite = new NonFiniteTries();
-    /** Where buckets are moving to. Not journalled: a successor finds an even placement of its own. */
+    /**
+     * The target placement of buckets. Not journalled, because a restarted coordinator computes its own balanced
+     * placement.
+     */
     private final Map<Member, BitSet> placement = new HashMap<>();
 
     /** Why the next generation is formed. */
@@ -94,7 +97,10 @@ final class GenerationPlanner {
         return chosen.contains(member);
     }
 
-    /** Chooses the members and finds the newest state among them. Records decisions that only they know. */
+    /**
+     * Chooses the members and finds the newest state among them. Also records decisions that so far exist only in their
+     * reports.
+     */
     Start choose(StopRound round) {
         chosen = round.seated(
                 workers.seats(),
@@ -131,7 +137,7 @@ final class GenerationPlanner {
         return new FromMembers(intent.isEnding() ? withState(recovery) : recovery);
     }
 
-    /** Only those that have state are needed to save it: the others would copy it first. */
+    /** Restricts a save-only generation to the members that have state. The others would have to copy it first. */
     private RecoveryPlan withState(RecoveryPlan recovery) {
         List<Member> members = new ArrayList<>();
         List<BitSet> has = new ArrayList<>();
@@ -185,11 +191,12 @@ final class GenerationPlanner {
                 validation == BaseValidation.AS_DUE ? settings.lastStep() : Math.min(base.step(), settings.lastStep());
         RunSaves.Start saving = saves.plan(generation, base, has, lastStep);
         data.feedMoved(false);
-        // a successor knows a place only by the number that follows the newest plan it finds
+        // A restarted coordinator only accepts a data position whose generation directly follows the newest journalled
+        // plan.
         boolean dataComesIn = data.waits() && generations.number() == generations.journalled() + 1;
         if (dataComesIn) {
             data.takeEffect(Math.max(base.step(), history.handedOver()), generations.number());
-            // later steps have other samples than those that gave a non-finite result
+            // Later steps no longer use the samples that gave the non-finite result.
             nonFinite.forget();
             skipStep = skipStep > data.place().step() ? -1 : skipStep;
         }
@@ -230,7 +237,7 @@ final class GenerationPlanner {
         return plan.holders();
     }
 
-    /** A run that is told to end does not wait for a validation. When it resumes, a generation of its own makes that up. */
+    /** A run that is ending skips validation. On resume, a dedicated generation runs the skipped validation. */
     private BaseValidation baseValidation(Base base) {
         if (intent.isEnding()) {
             return BaseValidation.SKIP;
@@ -238,7 +245,7 @@ final class GenerationPlanner {
         return recorder.lacksValidation(base.step()) ? BaseValidation.MAKE_UP : BaseValidation.AS_DUE;
     }
 
-    // ---- steps that are not finite
+    // ---- non-finite steps
 
     NonFiniteTries nonFinite() {
         return nonFinite;
@@ -253,7 +260,10 @@ final class GenerationPlanner {
         skipStep = step;
     }
 
-    /** A change of the data that no journalled plan has yet gives later steps other samples, so none of them is skipped. */
+    /**
+     * Restores the state of data changes. A change newer than every journalled plan gives later steps different
+     * samples, so it cancels a planned skip of such a step.
+     */
     void recoverData(DataPlace inForce, boolean waits) {
         data.recover(inForce, waits, generations.number());
         if (data.place().generation() > generations.number()

@@ -7,9 +7,9 @@ import org.steelworks.core.generation.GenerationPlan;
 import org.steelworks.core.generation.Member;
 import org.steelworks.core.reason.Reason;
 
-/** The generation in force, the one that is being journalled, and their numbers. */
+/** Tracks the current generation, the one being journalled, and their numbers. */
 final class Generations {
-    /** Members that have answered the plan in force with Ready. */
+    /** Members that have answered the current plan with Ready. */
     private final Set<Member> ready = new HashSet<>();
 
     private long number;
@@ -31,7 +31,7 @@ final class Generations {
         return journalled;
     }
 
-    /** The plan in force, or null before the first generation. */
+    /** Returns the current plan, or null before the first generation. */
     GenerationPlan plan() {
         return plan;
     }
@@ -52,7 +52,7 @@ final class Generations {
         return pending != null && pending.generation().indexOf(member) >= 0;
     }
 
-    /** Whether {@code generation} is in force and no newer one has been planned. */
+    /** Whether {@code generation} is the current one and no newer one has been planned. */
     boolean isNewest(long generation) {
         return plan != null && generation == number && plan.generation().number() == number;
     }
@@ -85,13 +85,13 @@ final class Generations {
         pending = null;
     }
 
-    /** A plan is durable. Returns whether it is the pending one. */
+    /** Records that a plan is durable, and returns whether it is the pending one. */
     boolean onJournaled(long generation) {
         journalled = Math.max(journalled, generation);
         return pending != null && pending.generation().number() == generation;
     }
 
-    /** Puts the pending plan in force, and returns why it was formed. */
+    /** Makes the pending plan current, and returns why it was formed. */
     Reason commit() {
         plan = pending;
         ready.clear();
@@ -99,7 +99,7 @@ final class Generations {
         return pendingReason;
     }
 
-    /** Sends the plan in force to the members that have not answered it. */
+    /** Sends the current plan to the members that are not ready yet. */
     void sendPlan(CoordinatorPort port) {
         notReady().forEach(member -> port.plan(member, plan));
     }

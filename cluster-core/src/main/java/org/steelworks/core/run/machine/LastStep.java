@@ -9,7 +9,7 @@ import org.steelworks.core.generation.StableStep;
 import org.steelworks.core.generation.ValidationLosses;
 import org.steelworks.core.protocol.StepNotice;
 
-/** What members of a generation say once they have finished its last step. */
+/** Collects the reports that members send when they finish a generation's last step. */
 final class LastStep {
     private final Map<Member, StepNotice.Finished> said = new TreeMap<>();
 
@@ -30,10 +30,10 @@ final class LastStep {
     }
 
     /**
-     * What is to be recorded of it.
+     * Returns the last step's record, with its weights digest and validation loss.
      *
-     * @param fold digest of the whole weights of those of their buckets
-     * @return null where no member has its decision, since it was recorded before
+     * @param fold combines the bucket digests into a digest of all weights
+     * @return null if no member has the decision because it was already recorded
      */
     StableStep decision(int buckets, Function<Digest128[], Digest128> fold) {
         StableStep last = said.values().stream()

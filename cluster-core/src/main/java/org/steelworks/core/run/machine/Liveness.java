@@ -18,20 +18,28 @@ import org.steelworks.core.reason.ReasonCode;
  * counts against nobody.
  */
 final class Liveness {
-    /** Silence of one worker while others are heard. */
+    /** The heartbeat timeout for one worker while others still send heartbeats. */
     static final long SILENT_NS = 3_500_000_000L;
-    /** Silence of all workers when they run on the coordinator's machine. */
+    /** The heartbeat timeout if all workers are silent and run on the coordinator's machine. */
     static final long ALL_LOCAL_SILENT_NS = 5_000_000_000L;
-    /** Silence of all workers otherwise. The coordinator may be the one that is cut off, and the workers have the newest state. */
+    /**
+     * The heartbeat timeout if all workers are silent and some are remote. It is longer because the coordinator may be
+     * the one that is cut off, and the workers have the newest state.
+     */
     static final long ALL_SILENT_NS = 10_000_000_000L;
-    /** Least time without progress for a device thread that uses no CPU, once the worker has completed a step. */
+    /** The minimum stall timeout for a device thread that uses no CPU, once the worker has completed a step. */
     static final long BLOCKED_NS = 4_000_000_000L;
-    /** The same while it may be waiting for a disk: when it loads weights, and before its first step is complete. */
+    /**
+     * Replaces {@link #BLOCKED_NS} while the thread may be waiting for a disk: when loading weights, and before its
+     * first step completes.
+     */
     static final long READING_NS = 60_000_000_000L;
-    /** Least time without progress for a device thread that uses the CPU, as it does in a kernel call of unknown length. */
+    /**
+     * The minimum stall timeout for a device thread that uses the CPU, as it does in a kernel call of unknown length.
+     */
     static final long BUSY_NS = 300_000_000_000L;
 
-    /** A worker counts as heard for this long after a message. */
+    /** A worker counts as responsive for this long after a message. */
     private static final long RECENT_NS = 1_000_000_000L;
     /** Allocating memory can pause a whole JVM, so each byte of training state adds this much to the silence limits. */
     private static final long PAUSE_NS_PER_BYTE = 1;
@@ -41,13 +49,13 @@ final class Liveness {
 
     private static final class Worker {
         private long silentNs;
-        /** The part of that silence in which another worker was heard. */
+        /** The part of {@link #silentNs} during which another worker was responsive. */
         private long silentAloneNs;
 
         private Progress last = Progress.NONE;
         private long beatNs = -1;
         private long stalledNs;
-        /** The part of that stall since the device thread last used the CPU. */
+        /** The part of {@link #stalledNs} since the device thread last used the CPU. */
         private long blockedNs;
 
         private boolean completedStep;
@@ -79,7 +87,7 @@ final class Liveness {
         }
     }
 
-    /** Takes in a heartbeat and returns the counters of the one before. */
+    /** Records a heartbeat and returns the counters of the previous one. */
     Progress beat(Member member, Progress now, long nowNs) {
         Worker worker = workers.get(member);
         if (worker == null) {
@@ -112,7 +120,7 @@ final class Liveness {
         }
     }
 
-    /** Time has passed in which the coordinator could have heard its workers. */
+    /** Advances the silence timers by time during which the coordinator was able to receive messages. */
     void elapsed(long ns) {
         boolean anyHeard = workers.values().stream().anyMatch(worker -> worker.silentNs < RECENT_NS);
         for (Worker worker : workers.values()) {
@@ -134,16 +142,16 @@ final class Liveness {
         return members.stream().map(workers::get).allMatch(worker -> worker != null && worker.silentNs < RECENT_NS);
     }
 
-    /** What a worker reported last. */
+    /** Returns the activity in a worker's latest heartbeat. */
     Activity activity(Member member) {
         Worker worker = workers.get(member);
         return worker == null ? Activity.IDLE : worker.last.activity();
     }
 
     /**
-     * Those of these members that are dead or hung. The caller has to replace them.
+     * Returns a verdict for each dead or hung member. The caller must replace those members.
      *
-     * @param allLocal whether all of them run on the coordinator's machine
+     * @param allLocal whether all members run on the coordinator's machine
      */
     List<Verdict> verdicts(List<Member> members, boolean allLocal, long nowNs) {
         long allSilentNs = (allLocal ? ALL_LOCAL_SILENT_NS : ALL_SILENT_NS) + pauseNs;

@@ -75,12 +75,12 @@ final class Membership {
         return registered.size();
     }
 
-    /** The largest size of a generation. */
+    /** Returns the maximum number of members in a generation. */
     int seats() {
         return Math.min(settings.maxWorkers(), settings.leaves());
     }
 
-    /** Whether a registered worker could take a free seat. */
+    /** Whether the generation is below its maximum size and a spare worker is registered. */
     boolean wantsMore() {
         return generations.size() < seats() && registered.size() > generations.size();
     }
@@ -130,7 +130,7 @@ final class Membership {
         return true;
     }
 
-    /** A worker that is not heard may only be cut off: its own node decides whether the process has to go. */
+    /** Expels a worker. A silent worker may only be cut off, so its own node decides whether to kill the process. */
     void expel(Member member, Reason why) {
         boolean keepsState = doubt == null && !liveness.allHeard(List.of(member));
         remove(member);
@@ -160,7 +160,7 @@ final class Membership {
         port.stop(member, generations.number());
     }
 
-    /** Takes an answer to Stop. State that was trained on other data than {@code data} counts as none. */
+    /** Records a stop report. State that {@code data} has made obsolete is treated as absent. */
     void onStopped(Member member, StopReport report, DataPlace data) {
         if (generations.isForeign(report.enteredIn())) {
             expel(member, ReasonCode.FOREIGN_STATE.of(report.enteredIn()));
@@ -193,7 +193,7 @@ final class Membership {
         residents.clear();
     }
 
-    /** Whether each member of the recovered plan has registered, itself or in a later life. */
+    /** Whether every member of the recovered plan has registered, in the same or a later incarnation. */
     boolean allSeen() {
         return generations.members().stream().allMatch(member -> registered.stream()
                 .anyMatch(seen -> seen.worker().equals(member.worker()) && seen.incarnation() >= member.incarnation()));
@@ -209,7 +209,7 @@ final class Membership {
         port.release(member, leaving.remove(member).english());
     }
 
-    /** The checkpoint that drained workers waited for is published. */
+    /** Releases the drained workers once the checkpoint that they waited for is published. */
     void releaseAllDrained() {
         leaving.forEach((member, why) -> {
             if (registered.contains(member)) {
@@ -226,8 +226,8 @@ final class Membership {
         Generation generation = generations.plan().generation();
         return generation.number() == generations.number()
                 && generation.holders().stream().allMatch(holders -> Arrays.stream(holders)
-                        // a restarted coordinator does not know who is settling, but the primary of a moving bucket has
-                        // it
+                        // A restarted coordinator does not know which members are still receiving state, but a moving
+                        // bucket's primary always has it.
                         .limit(holders.length > settings.replicas() ? 1 : holders.length)
                         .mapToObj(generation.members()::get)
                         .anyMatch(holder -> registered.contains(holder)
@@ -282,7 +282,7 @@ final class Membership {
                 history.accepted());
     }
 
-    // ---- state that is in doubt
+    // ---- suspect state
 
     /** Null unless replicas have differed since the last chapter began. */
     Doubt doubt() {
@@ -296,12 +296,15 @@ final class Membership {
         Reason why =
                 ReasonCode.WEIGHTS_DIFFER.of(member.worker(), primary.worker(), said.bucket(), said.step(), trusted);
         notices.about(Type.DIFFERS, member, why);
-        // it may have changed between that comparison and the save of the same step
+        // The state may have been corrupted between that comparison and the save of the same step.
         doubt = new Doubt(Math.max(0, trusted - 1), why, List.of(member, primary));
         return why;
     }
 
-    /** What the state is now is in the run's checkpoints alone; whose memory may be at fault gets another process. */
+    /**
+     * Discards all in-memory state, leaving only the checkpoints. Suspect workers are restarted and the others are
+     * released.
+     */
     void letStateGo() {
         for (Member member : List.copyOf(registered)) {
             if (doubt.members().contains(member)) {

@@ -17,7 +17,7 @@ final class MissingHolders {
     /** Once a worker of the same node has registered, the node is reachable, and its other workers follow within this time. */
     static final long NODE_BACK_NS = 5_000_000_000L;
 
-    /** For each of them, the time waited while its node was reachable. */
+    /** For each missing member, the time waited while its node was reachable. */
     private final Map<Member, Long> nodeBackNs = new TreeMap<>();
 
     private long waitedNs;
@@ -27,7 +27,10 @@ final class MissingHolders {
         waitedNs = 0;
     }
 
-    /** This process has returned or has ended, and so have all earlier ones of its slot. Returns whether one was missing. */
+    /**
+     * Stops waiting for a process that has returned or exited, and for earlier incarnations of its slot. Returns
+     * whether any was missing.
+     */
     boolean resolve(Member member) {
         return nodeBackNs
                 .keySet()
@@ -35,7 +38,7 @@ final class MissingHolders {
                         missing.worker().equals(member.worker()) && missing.incarnation() <= member.incarnation());
     }
 
-    /** The run has waited this much longer, with these workers present. */
+    /** Adds waiting time and drops the members whose timeout has expired. */
     void waited(long ns, Collection<Member> present) {
         waitedNs += ns;
         nodeBackNs.replaceAll((missing, backNs) -> present.stream()

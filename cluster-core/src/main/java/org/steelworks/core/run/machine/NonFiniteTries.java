@@ -5,17 +5,20 @@ import java.util.Set;
 import org.steelworks.core.digest.Digest128;
 import org.steelworks.core.protocol.StepNotice;
 
-/** The tries of a step whose sums are not finite: the same bits twice are the fault of data or mathematics, others of a device. */
+/**
+ * Tracks the attempts at a step with non-finite sums. Identical bits in two attempts point to the data or the
+ * mathematics, and differing bits point to a faulty device.
+ */
 final class NonFiniteTries {
     private static final int MOST = 3;
 
-    /** What a further try showed. */
+    /** The conclusion after an attempt. */
     enum Finding {
-        /** The same as an earlier one, whoever computed it. */
+        /** The result is identical to that of an earlier attempt, on any workers. */
         ALIKE,
-        /** Other bits each time, often enough. */
+        /** Every allowed attempt gave a different result. */
         NEVER_ALIKE,
-        /** Too little to say: others are to compute it again. */
+        /** Inconclusive: other workers should recompute the step. */
         OPEN
     }
 
@@ -36,12 +39,12 @@ final class NonFiniteTries {
         return tries >= MOST ? Finding.NEVER_ALIKE : Finding.OPEN;
     }
 
-    /** Of the step so far. */
+    /** Returns the number of attempts at the current step. */
     int tries() {
         return tries;
     }
 
-    /** Steps have other samples from now on. */
+    /** Resets the attempts, because steps use different samples from now on. */
     void forget() {
         step = -1;
     }

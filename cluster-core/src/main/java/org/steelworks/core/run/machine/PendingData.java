@@ -23,7 +23,8 @@ final class PendingData {
     }
 
     void recover(DataPlace inForce, boolean changeWaits, long generation) {
-        // generations far beyond this journal's are of another cluster: they say nothing of this one's members
+        // A generation far beyond this journal's comes from another cluster and does not apply to this cluster's
+        // members.
         place = inForce.generation() > generation + 1 ? DataPlace.NONE : inForce;
         waits = changeWaits;
     }

@@ -50,7 +50,7 @@ final class ProgressWatch {
     private long reportWorkNs;
     /** When the fault occurred from which the run has not recovered yet, or -1. */
     private long lossNs = -1;
-    /** Whether a member may be at fault for why the generation changes. */
+    /** Whether a member may be to blame for the current generation change. */
     private boolean blaming;
     /** Crashes of workers since the last decided step. */
     private int crashes;
@@ -80,7 +80,7 @@ final class ProgressWatch {
         decided = decidedStep;
     }
 
-    /** A new generation is in force. */
+    /** Resets the detector for a new generation. */
     void onGeneration(Reason why, long nowNs) {
         stragglers = new StragglerRule();
         decided = generations.plan().base().step();
@@ -138,7 +138,10 @@ final class ProgressWatch {
         }
     }
 
-    /** @param current whether the sender has entered the newest generation; until then its node may be copying files for it */
+    /**
+     * @param current whether the sender has entered the newest generation. Until then, its node may be copying files
+     *     for it
+     */
     private void onHeartbeat(Member member, StepNotice.Heartbeat beat, boolean current, long nowNs) {
         Progress before = liveness.beat(member, beat.progress(), nowNs);
         if (generations.includes(member)) {
@@ -157,7 +160,7 @@ final class ProgressWatch {
         }
     }
 
-    /** A member has decided {@code step}: faults and complaints before it are settled. */
+    /** Handles a decided step, which resolves earlier faults and complaints. */
     void onStable(long step, long nowNs) {
         if (step > generations.plan().base().step()) {
             recovered(step, nowNs);
@@ -233,7 +236,7 @@ final class ProgressWatch {
         return Optional.of(ReasonCode.WORKER_LOST.of(first.member().worker(), first.reason()));
     }
 
-    /** Gives up a generation whose members all send heartbeats but do not become ready. */
+    /** Returns a reason to abandon the generation if all members send heartbeats but some do not become ready. */
     Optional<Reason> checkForming() {
         if (!standstill.formingStalls() || !liveness.allHeard(generations.members())) {
             return Optional.empty();
@@ -251,7 +254,10 @@ final class ProgressWatch {
                 ReasonCode.NOT_READY.of(late.stream().map(Member::worker).toList()));
     }
 
-    /** Gives up a generation whose step is late: members have complained, or all of them wait for each other. */
+    /**
+     * Returns a reason to abandon the generation if its step is late: members have complained, or all are waiting for
+     * each other.
+     */
     Optional<Reason> checkStep(boolean finished, long nowNs) {
         if (complaints.due(nowNs)) {
             return Optional.of(endLateStep());
@@ -260,7 +266,7 @@ final class ProgressWatch {
             return Optional.empty();
         }
         faultAt(nowNs - standstill.quietNs());
-        // their heartbeats say whom they wait for
+        // Each heartbeat lists the peers that the member is waiting for.
         for (Member member : generations.members()) {
             StepNotice.Heartbeat beat = beats.get(member);
             complain(
@@ -272,7 +278,7 @@ final class ProgressWatch {
         return Optional.of(endLateStep());
     }
 
-    /** While a member is silent, the verdict on that member comes first. */
+    /** Whether the step has stalled. False while a member is silent, because its liveness verdict takes precedence. */
     private boolean standsStill() {
         List<Member> members = generations.members();
         return liveness.allHeard(members)
@@ -280,7 +286,10 @@ final class ProgressWatch {
                         members.stream().map(liveness::activity).toList());
     }
 
-    /** Gives up the generation at once if all other members miss the same one. */
+    /**
+     * Records a complaint. Returns a reason to abandon the generation at once if all other members report the same
+     * member missing.
+     */
     Optional<Reason> onOverdue(Member member, StepNotice.Overdue overdue, long nowNs) {
         complain(member, overdue, nowNs);
         return silent().isPresent() ? Optional.of(endLateStep()) : Optional.empty();
@@ -294,7 +303,10 @@ final class ProgressWatch {
                 ReasonCode.STEP_OVERDUE.of(overdue.step()).with(ReasonCode.DATA_MISSING.of(overdue.missing())));
     }
 
-    /** Whom all others miss: its answer to Stop would not keep it in the run, so nobody waits for that. */
+    /**
+     * Returns the member that all others report missing. It is expelled even if it answers Stop, so the run does not
+     * wait for its answer.
+     */
     private Optional<Member> silent() {
         List<Member> members = generations.members();
         return complaints.silent(members.size()).map(members::get);

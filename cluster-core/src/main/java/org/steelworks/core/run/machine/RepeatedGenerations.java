@@ -6,11 +6,11 @@ import java.util.regex.Pattern;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
 
-/** Notices a run that forms generation after generation for the same cause and decides no new step. */
+/** Detects a run that keeps forming generations for the same cause without deciding a new step. */
 final class RepeatedGenerations {
     static final int REPORTED_AT = 5;
 
-    /** Causes can quote a worker's error message. Further kinds are not counted. */
+    /** Limits the distinct causes that are counted, since a cause can quote a worker's error message. */
     private static final int MAX_CAUSES = 64;
 
     private static final Pattern NUMBERS = Pattern.compile("[0-9]+");
@@ -19,10 +19,10 @@ final class RepeatedGenerations {
     private long furthestStep;
 
     /**
-     * A generation was formed.
+     * Counts a new generation.
      *
-     * @param reason its cause; details are not compared
-     * @return the report for people at every fifth generation with this cause, otherwise an empty reason
+     * @param reason its cause, whose details are ignored in the comparison
+     * @return a user-facing report for every fifth generation with this cause, otherwise an empty reason
      */
     Reason formed(Reason reason) {
         Reason cause = reason.summary();

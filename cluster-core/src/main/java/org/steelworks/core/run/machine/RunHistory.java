@@ -10,7 +10,7 @@ import org.steelworks.core.generation.StopReport;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
 
-/** How far the run has come: which steps were decided for good, which of them are in its files, and which state is saved. */
+/** Tracks the run's progress: the last stable step, the last step in the ledger and the newest checkpoint. */
 final class RunHistory {
     private long accepted = -1;
     private long handedOver;
@@ -32,7 +32,7 @@ final class RunHistory {
         return accepted;
     }
 
-    /** Highest step that was ever handed to ledger and metrics, whatever the run went back to since. */
+    /** Returns the highest step ever passed to the ledger and metrics, regardless of later rollbacks. */
     long handedOver() {
         return handedOver;
     }
@@ -42,7 +42,7 @@ final class RunHistory {
         return Math.max(published, 0);
     }
 
-    /** Whether a step is in the files, or is about to be. */
+    /** Whether a step is in the ledger or is being written to it. */
     boolean knows(long step) {
         return Math.max(accepted, recorded) >= step;
     }
@@ -59,24 +59,24 @@ final class RunHistory {
         published = Math.max(published, step);
     }
 
-    /** A successor takes over: what the ledger has was decided. */
+    /** After a coordinator restart, treats every step in the ledger as accepted. */
     void recover() {
         accepted = recorded;
     }
 
-    /** Steps behind this one are decided next, whether or not they were before. */
+    /** Resumes after {@code step}, even if later steps were decided before. */
     void goOnFrom(long step) {
         accepted = step;
     }
 
-    /** What was recorded or saved behind a step counts no more. */
+    /** Discards the progress recorded or saved after {@code step}. */
     void forgetBehind(long step) {
         accepted = step;
         recorded = step;
         published = step;
     }
 
-    /** @return those of these steps that follow what is known, to be recorded */
+    /** Accepts the steps that directly follow the last accepted one, and returns them for recording. */
     List<StableStep> accept(List<StableStep> steps) {
         List<StableStep> fresh = new ArrayList<>();
         for (StableStep step : steps) {
@@ -89,17 +89,17 @@ final class RunHistory {
     }
 
     /**
-     * Members have stopped, and may alone know what they decided.
+     * Accepts decisions from stop reports, which may be their only copy.
      *
-     * @param base step that the next generation begins with, whose own decision it records
-     * @return what is to be recorded
+     * @param base the step from which the next generation starts. That generation records this step's decision itself
+     * @return the steps to record
      */
     List<StableStep> accept(List<StopReport> answers, long base) {
         accepted = Math.max(accepted, Math.min(recorded, base - 1));
         Map<Long, Decision> known = new TreeMap<>();
         for (StopReport answer : answers) {
             for (Decision decision : answer.unrecorded()) {
-                // what was measured behind a step is known to those who decided the next one
+                // Only members that decided the next step have the values measured after this one.
                 if (decision.step() < answer.decided()) {
                     known.merge(decision.step(), decision, Decision::fuller);
                 }
@@ -122,7 +122,10 @@ final class RunHistory {
         return fresh;
     }
 
-    /** Members forget what was recorded: where the files that had it are gone, only computing it again fills the gap. */
+    /**
+     * Returns the reason for recomputing steps whose files were lost. Members discard recorded steps, so there is no
+     * other copy.
+     */
     Reason lost(long through) {
         return ReasonCode.RECORDS_GONE.of(accepted + 1, through);
     }

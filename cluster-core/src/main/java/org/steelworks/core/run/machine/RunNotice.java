@@ -4,14 +4,12 @@ import org.steelworks.core.reason.Reason;
 import org.steelworks.core.spec.Keyed;
 
 /**
- * Something worth telling of a run: one line of {@code events.jsonl}.
+ * An event of a run: one line of {@code events.jsonl}.
  *
- * @param type what happened
- * @param generation number of the generation concerned
- * @param worker worker concerned, or empty
- * @param step step concerned, or -1 where it concerns none
- * @param cause why
- * @param recoverySeconds seconds from the loss to the next decided step for RECOVERED, else NaN
+ * @param generation the number of the affected generation
+ * @param worker the affected worker, or empty
+ * @param step the affected step, or -1 if there is none
+ * @param recoverySeconds for RECOVERED, the seconds from the fault to the next decided step, otherwise NaN
  */
 public record RunNotice(Type type, long generation, String worker, long step, Reason cause, double recoverySeconds) {
     /** Kinds of notices. */
@@ -55,7 +53,7 @@ public record RunNotice(Type type, long generation, String worker, long step, Re
         return new RunNotice(type, generation, worker, step, reason, Double.NaN);
     }
 
-    /** A notice with a text that has no code. */
+    /** Creates a notice from free text that has no reason code. */
     public static RunNotice of(Type type, long generation, String worker, long step, String text) {
         return of(type, generation, worker, step, Reason.plain(text));
     }

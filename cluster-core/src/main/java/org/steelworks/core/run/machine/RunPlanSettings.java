@@ -6,18 +6,18 @@ import java.util.function.LongPredicate;
 import org.steelworks.core.digest.Digest128;
 
 /**
- * What a coordinator must know of a run's recipe.
+ * The recipe settings that the coordinator needs.
  *
- * @param leaves V
- * @param bucketElements size of each bucket
- * @param minWorkers the run starts once so many workers are there
- * @param maxWorkers it takes no more
- * @param replicas wanted holders per bucket
- * @param lastStep steps of the recipe
- * @param weightsDigestEvery steps between digests of the weights
- * @param skipNonFinite whether a step that is not finite twice is skipped instead of ending the run
- * @param snapshotDue whether the state after a step is to be saved
- * @param saveEveryNs time between checkpoints, 0 for no timed ones
+ * @param leaves the number of leaves per step
+ * @param bucketElements the size of each bucket
+ * @param minWorkers the number of workers needed to start the run
+ * @param maxWorkers the maximum number of workers
+ * @param replicas the target number of holders per bucket
+ * @param lastStep the recipe's number of steps
+ * @param weightsDigestEvery the steps between weight digests
+ * @param skipNonFinite whether a step that is non-finite twice is skipped instead of failing the run
+ * @param snapshotDue whether to save the state after a given step
+ * @param saveEveryNs the time between timed checkpoints, or 0 to disable them
  * @param digestFold combines bucket digests in bucket order
  */
 public record RunPlanSettings(
@@ -32,7 +32,9 @@ public record RunPlanSettings(
         LongPredicate snapshotDue,
         long saveEveryNs,
         Function<Digest128[], Digest128> digestFold) {
-    /** Steps between digests of the weights, in every run: the ledger of a run does not depend on who wrote it. */
+    /**
+     * The steps between weight digests. It is the same for all runs, so that a ledger does not depend on what wrote it.
+     */
     public static final int WEIGHTS_DIGEST_EVERY = 10;
 
     /** Size of the weights and the two moments, all in fp32. */

@@ -16,10 +16,10 @@ import org.steelworks.core.run.machine.RunNotice.Type;
 /** The coordinator's decisions about checkpoints: which are due, which continue in a new generation, and which are tried again. */
 public final class RunSaves {
     /**
-     * What a new generation does about checkpoints.
+     * A new generation's checkpoint plan.
      *
-     * @param snapshotBase whether it saves the state that it starts from
-     * @param since the oldest generation whose parts still count
+     * @param snapshotBase whether it saves its base state
+     * @param since the oldest generation whose parts are still valid
      */
     record Start(boolean snapshotBase, long since) {}
 
@@ -69,7 +69,7 @@ public final class RunSaves {
         return new Start(snapshotBase, formedSince);
     }
 
-    /** A plan is in force. */
+    /** Switches to a new current plan. */
     void enter(GenerationPlan inForce) {
         plan = inForce;
         parts.generation(inForce, history.published());
@@ -87,7 +87,7 @@ public final class RunSaves {
         timer.stepsDecided(count);
     }
 
-    /** Names the step of a timed checkpoint when one is due. Returns the step that members have to be told, or -1. */
+    /** Chooses the step of a timed checkpoint if one is due. Returns the step to request from the members, or -1. */
     long timedStep(long decided, long nowNs) {
         timer.tick(nowNs);
         if (timer.named() < 0 && timer.isDue(nowNs) && !retry.owed()) {
@@ -119,7 +119,7 @@ public final class RunSaves {
         return settings.snapshotDue().test(step) || step == plan.lastStep();
     }
 
-    /** A member has reported all that it will ever report for steps up to {@code savedThrough}. */
+    /** Detects lost parts, given that the member will report no more parts for steps up to {@code savedThrough}. */
     void onSavedThrough(Member member, long savedThrough, long nowNs) {
         Set<Long> expected = new HashSet<>(retry.underWay());
         expected.add(plan.lastStep());
@@ -127,14 +127,14 @@ public final class RunSaves {
             if (expected.contains(step) && (step != timer.named() || isScheduled(step))) {
                 onFailed(step, ReasonCode.PART_MISSING.of(member.worker()), nowNs);
             } else {
-                // the member heard of a timed checkpoint too late, or reported its part to an earlier coordinator
+                // The member received the timed save request too late, or reported its part to an earlier coordinator.
                 retry.abandoned(step);
                 close(step, nowNs);
             }
         }
     }
 
-    /** A checkpoint could not be written: training continues, and it is tried again. */
+    /** Handles a failed checkpoint. Training continues and the save is retried. */
     public void onFailed(long step, Reason why, long nowNs) {
         port.event(RunNotice.of(Type.CHECKPOINT_FAILED, generation(), "", step, why));
         failures++;
@@ -149,7 +149,7 @@ public final class RunSaves {
         handOver(nowNs);
     }
 
-    /** The files are done with a checkpoint and can take the next one. */
+    /** Called when storage has finished a checkpoint and can accept the next one. */
     public void onStored(long step, long nowNs) {
         if (parts.isOpen(step)) {
             // a newer generation may have started to save the same step again
@@ -185,7 +185,7 @@ public final class RunSaves {
         return failures;
     }
 
-    /** For people, why there is no checkpoint; empty if the newest save did not fail. */
+    /** Returns a user-facing reason why the latest save failed, or an empty reason if it did not. */
     Reason trouble() {
         return retry.trouble();
     }

@@ -12,8 +12,9 @@ import org.steelworks.core.generation.Member;
 import org.steelworks.core.protocol.WorkerProtocol;
 
 /**
- * The parts of checkpoints that members have reported. The run's files publish one checkpoint at a time, so parts of later steps
- * wait here. Nothing here has a time limit: a member's heartbeat says when a part that was not reported will never come.
+ * Collects the checkpoint parts that members report. Storage publishes one checkpoint at a time, so parts of later
+ * steps are queued here. There are no timeouts, because a member's heartbeat shows when an unreported part will never
+ * arrive.
  */
 final class SaveParts {
     /** Checkpoints that may wait for an earlier one to be published. */
@@ -25,13 +26,13 @@ final class SaveParts {
     private Set<Member> writers = Set.of();
     private long since = Long.MAX_VALUE;
     private long published;
-    /** The step whose parts go to the files, or -1. */
+    /** The step whose parts are being passed to storage, or -1. */
     private long open = -1;
 
     /**
-     * A generation is in force. Parts are dropped unless the generation continues the saves of the one before.
+     * Switches to a new generation. Drops all parts unless it continues the previous generation's saves.
      *
-     * @param newest step of the newest published checkpoint
+     * @param newest the step of the newest published checkpoint
      */
     void generation(GenerationPlan plan, long newest) {
         if (plan.savesSince() != since) {
@@ -56,7 +57,7 @@ final class SaveParts {
         }
     }
 
-    /** Parts that the files can take now. Each is returned once. */
+    /** Returns the parts that storage can accept now. Each part is returned once. */
     List<WorkerProtocol.PartReport> handOver() {
         if (open < 0 && !reported.isEmpty()) {
             open = reported.firstKey();
@@ -91,7 +92,7 @@ final class SaveParts {
                 .toList();
     }
 
-    /** Whether the files have all parts of a checkpoint and are publishing it. */
+    /** Whether storage has all parts of a checkpoint and is publishing it. */
     boolean isPublishing() {
         return open >= 0 && handedOver.containsAll(writers);
     }
@@ -100,7 +101,7 @@ final class SaveParts {
         return open == step;
     }
 
-    /** Whether no part of this step will be taken any more. */
+    /** Whether parts of this step are no longer accepted. */
     boolean isClosed(long step) {
         return step <= published || givenUp.contains(step);
     }

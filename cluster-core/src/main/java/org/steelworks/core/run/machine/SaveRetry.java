@@ -7,16 +7,16 @@ import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
 
 /**
- * Which checkpoints are being written, when one that could not be is tried again, and what is said of it meanwhile. A save
- * that a new generation ended was no failure: that generation begins with another one. While the run trains each try costs a
- * generation, so that the pauses grow longer than at its last step, where it has nothing else to do.
+ * Tracks checkpoints in flight, schedules retries of failed ones and provides the failure message. A save interrupted
+ * by a new generation is not a failure, because that generation starts with its own save. During training each retry
+ * costs a generation change, so the backoff limit is higher than at the last step, when the run is otherwise idle.
  */
 final class SaveRetry {
-    /** Pause after the first failure; each further one in a row doubles it. */
+    /** The backoff after the first failure. It doubles with each consecutive failure. */
     static final long FIRST_NS = 2_000_000_000L;
-    /** Longest pause at the run's last step. */
+    /** The maximum backoff at the run's last step. */
     static final long LONGEST_AT_END_NS = 30_000_000_000L;
-    /** Longest pause while steps go on. */
+    /** The maximum backoff during training. */
     static final long LONGEST_NS = 300_000_000_000L;
 
     private final TreeSet<Long> underWay = new TreeSet<>();
@@ -26,7 +26,10 @@ final class SaveRetry {
     private boolean atEnd;
     private long dueNs = -1;
 
-    /** Members save the state after {@code ofStep}; that it failed may have been heard before. */
+    /**
+     * Records that members are saving the state after {@code ofStep}. The failure of that save may already have been
+     * reported.
+     */
     void begun(long ofStep) {
         if (failures == 0 || ofStep > step) {
             underWay.add(ofStep);
@@ -35,9 +38,9 @@ final class SaveRetry {
     }
 
     /**
-     * Whatever was under way is given up.
+     * Abandons all saves in flight for a new generation.
      *
-     * @param base step that the generation saves first, or -1 for none
+     * @param base the step that the generation saves first, or -1 for none
      */
     void generation(long base) {
         underWay.clear();
@@ -48,9 +51,9 @@ final class SaveRetry {
     }
 
     /**
-     * A save failed. While an older one is still being written that one decides.
+     * Records a failed save. No retry is scheduled while an older save is still in flight.
      *
-     * @param last whether the run has no further step
+     * @param last whether this is the run's last step
      */
     void failed(long ofStep, Reason reason, boolean last, long nowNs) {
         underWay.remove(ofStep);
@@ -62,14 +65,17 @@ final class SaveRetry {
         dueNs = underWay.isEmpty() ? nowNs + Math.min(longest, FIRST_NS << Math.min(failures - 1, 20)) : -1;
     }
 
-    /** A checkpoint is there. One of an older step than the run's last shows that the last can be written too. */
+    /**
+     * Records a published checkpoint. If saving the last step failed and an older save succeeds, storage works again,
+     * so the retry is due at once.
+     */
     void published(long ofStep, long nowNs) {
         underWay.headSet(ofStep, true).clear();
         failures = 0;
         dueNs = atEnd && ofStep < step ? nowNs : -1;
     }
 
-    /** A save was given up, and nobody depends on it. */
+    /** Records that an optional save was abandoned. */
     void abandoned(long ofStep) {
         underWay.remove(ofStep);
     }
@@ -78,12 +84,12 @@ final class SaveRetry {
         return Collections.unmodifiableSet(underWay);
     }
 
-    /** Whether a save has failed and has not been made up for. */
+    /** Whether a failed save has yet to be replaced by a successful one. */
     boolean hasFailed() {
         return failures > 0 || dueNs >= 0;
     }
 
-    /** Whether the next generation has to save what it starts from. */
+    /** Whether the next generation must save its base. */
     boolean owed() {
         return hasFailed() || !underWay.isEmpty();
     }
@@ -92,7 +98,7 @@ final class SaveRetry {
         return dueNs >= 0 && nowNs >= dueNs;
     }
 
-    /** For people, why there is no checkpoint; empty where the newest save did not fail. */
+    /** Returns a user-facing reason why the latest save failed, or an empty reason if it did not. */
     Reason trouble() {
         if (failures == 0) {
             return Reason.NONE;

@@ -1,11 +1,12 @@
 package org.steelworks.core.run.machine;
 
 /**
- * Names the step of a timed checkpoint ({@code checkpoint.every_minutes}). Every member has to learn of that step before it
- * decides it, so the step lies a few seconds ahead. If a member learns of it too late, the next attempt looks twice as far ahead.
+ * Chooses the step of a timed checkpoint ({@code checkpoint.every_minutes}). Every member must receive the request
+ * before it decides that step, so the step lies a few seconds ahead. If a member receives it too late, the next attempt
+ * looks twice as far ahead.
  */
 final class SaveTimer {
-    /** The named step is at least this far ahead, at the recent rate of steps. */
+    /** The chosen step is at least this far ahead, at the recent step rate. */
     private static final long LEAD_NS = 1_000_000_000L;
 
     private static final int MAX_DOUBLINGS = 6;
@@ -49,17 +50,17 @@ final class SaveTimer {
         named = decided + ((1 + stepsBeforeMark + stepsSinceMark) << misses);
     }
 
-    /** The step that members are told to save, or -1. */
+    /** Returns the step that members are asked to save, or -1. */
     long named() {
         return named;
     }
 
-    /** Members forget the named step when they enter a generation. */
+    /** Clears the chosen step, as members do when they enter a generation. */
     void generation() {
         named = -1;
     }
 
-    /** The checkpoint of a step was given up. If that was the named step, another one is named. */
+    /** Handles an abandoned checkpoint. If it was the timed one, a new step will be chosen. */
     void missed(long step) {
         if (step == named) {
             named = -1;

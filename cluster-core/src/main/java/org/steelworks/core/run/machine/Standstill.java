@@ -16,17 +16,20 @@ import org.steelworks.core.progress.StallLimit;
  * that, a link that becomes many times slower than measured is treated as broken.
  */
 final class Standstill {
-    /** Least time without work during a step. */
+    /** The minimum idle timeout during a step. */
     static final long STEP_NS = 3_500_000_000L;
-    /** The same until {@link #ENOUGH_STEPS} were decided. Links take long to open on a busy machine. */
+    /**
+     * Replaces {@link #STEP_NS} until {@link #ENOUGH_STEPS} steps are decided, because links are slow to open on a busy
+     * machine.
+     */
     static final long FIRST_STEPS_NS = 20_000_000_000L;
-    /** Least time without work while a generation forms. */
+    /** The minimum idle timeout while a generation forms. */
     static final long FORMING_NS = 10_000_000_000L;
 
     static final int ENOUGH_STEPS = 5;
     /** The feed reads from a disk and reports no progress, so members that wait for it get this many times the limit. */
     private static final int DATA_FACTOR = 4;
-    /** A member that is not ready in this many generations in a row is left out. */
+    /** A member that is not ready in this many consecutive generations is expelled. */
     private static final int FORMING_TRIES = 3;
 
     private final StallLimit steps = new StallLimit();
@@ -62,7 +65,7 @@ final class Standstill {
         restart();
     }
 
-    /** Two consecutive heartbeats of a member. */
+    /** Checks two consecutive heartbeats of a member for progress. */
     void beat(Progress before, Progress now) {
         if (now.activity().isWork() || now.done() != before.done()) {
             worked();
@@ -91,18 +94,18 @@ final class Standstill {
         withoutDeviceNs = 0;
     }
 
-    /** Time has passed in which the coordinator could have heard its workers. */
+    /** Advances the idle timers by time during which the coordinator was able to receive messages. */
     void elapsed(long ns) {
         quietNs += ns;
         withoutDeviceNs += ns;
     }
 
-    /** How long no member has worked. */
+    /** Returns the time since any member last worked. */
     long quietNs() {
         return quietNs;
     }
 
-    /** Whether the step stands still. If so, the next attempt gets twice the time. */
+    /** Whether the step has stalled. If so, the timeout doubles for the next attempt. */
     boolean stepStalls(List<Activity> activities) {
         long floorNs = (decidedSteps < ENOUGH_STEPS ? FIRST_STEPS_NS : STEP_NS) * (firstStep ? 2 : 1);
         int factor = activities.contains(Activity.WAITING_FOR_DATA) ? DATA_FACTOR : 1;
@@ -118,10 +121,10 @@ final class Standstill {
     }
 
     /**
-     * The generation did not form.
+     * Records that the generation failed to form.
      *
-     * @param allLate whether no member became ready; then the machines are slow, and the next attempt gets twice the time
-     * @return whether the members that were not ready have to be left out
+     * @param allLate whether no member became ready. The machines are then assumed to be slow, and the timeout doubles
+     * @return whether to expel the members that were not ready
      */
     boolean formingFailed(boolean allLate) {
         if (allLate) {

@@ -63,7 +63,7 @@ final class StepRecorder {
                 && history.published() >= plan.lastStep();
     }
 
-    /** @param step -1 for none */
+    /** Marks {@code step} as recorded without its validation loss, or clears the mark if it is -1. */
     void validationMissing(long step) {
         unvalidated = step;
     }
@@ -72,7 +72,10 @@ final class StepRecorder {
         return unvalidated == step;
     }
 
-    /** The ledger has all steps up to {@code step}, so the members of the plan, if there is one, may forget them. */
+    /**
+     * Acknowledges that the ledger has all steps up to {@code step}, so that the plan's members can discard them. The
+     * plan may be null.
+     */
     void onRecorded(long step, GenerationPlan plan) {
         history.onRecorded(step);
         if (plan != null) {

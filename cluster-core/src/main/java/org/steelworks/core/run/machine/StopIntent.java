@@ -2,9 +2,12 @@ package org.steelworks.core.run.machine;
 
 import org.steelworks.core.reason.Reason;
 
-/** Why a run is to end before its last step, and how long a failed run may try to save a last checkpoint. */
+/** Tracks why a run is ending before its last step, and how long a failed run may try to save a final checkpoint. */
 final class StopIntent {
-    /** A run that has failed gives up its last checkpoint after this long without progress, or after this many failed saves. */
+    /**
+     * A failed run gives up on its final checkpoint after this long without progress, or after {@link #FAILING_SAVES}
+     * failed saves.
+     */
     private static final long FAILING_NS = 80_000_000_000L;
 
     private static final int FAILING_SAVES = 3;
@@ -13,7 +16,7 @@ final class StopIntent {
     private Reason ending = Reason.NONE;
     private Reason failure = Reason.NONE;
     private long failUntilNs;
-    /** Saves that had failed when the run was told to end. */
+    /** The number of saves that had already failed when the end was requested. */
     private int failuresBeforeEnd;
 
     StopIntent(RunSaves saves) {
@@ -25,7 +28,7 @@ final class StopIntent {
         return !ending.isEmpty();
     }
 
-    /** Whether it then counts as failed, not as stopped. */
+    /** Whether the run will end as failed rather than stopped. */
     boolean isFailing() {
         return !failure.isEmpty();
     }
@@ -54,7 +57,10 @@ final class StopIntent {
         ending = Reason.NONE;
     }
 
-    /** Whether a failed run stops waiting for its last checkpoint. Work of a worker or on the checkpoint extends the time. */
+    /**
+     * Whether a failed run should stop waiting for its final checkpoint. Busy workers or a publication in progress
+     * extend the deadline.
+     */
     boolean givesUpSaving(boolean workersBusy, long nowNs) {
         if (workersBusy || saves.isPublishing()) {
             failUntilNs = nowNs + FAILING_NS;
@@ -62,7 +68,7 @@ final class StopIntent {
         return nowNs >= failUntilNs || saves.failures() - failuresBeforeEnd >= FAILING_SAVES;
     }
 
-    /** Why saves fail. A run that is ending reports only failures since it was told to end. */
+    /** Returns why saves are failing. A run that is ending reports only failures since the end was requested. */
     Reason saveTrouble() {
         return isEnding() && saves.failures() == failuresBeforeEnd ? Reason.NONE : saves.trouble();
     }

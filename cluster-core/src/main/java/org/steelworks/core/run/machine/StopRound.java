@@ -10,7 +10,7 @@ import org.steelworks.core.generation.Generation;
 import org.steelworks.core.generation.Member;
 import org.steelworks.core.generation.StopReport;
 
-/** Who was asked to stop, what they answered, and who of them is in the next generation. */
+/** Tracks which members were asked to stop, collects their reports and selects the members of the next generation. */
 final class StopRound {
     private final Set<Member> asked = new TreeSet<>();
     private final Map<Member, StopReport> answers = new TreeMap<>();
@@ -32,7 +32,7 @@ final class StopRound {
         answers.put(member, report);
     }
 
-    /** It is gone: nobody waits for its answer, and what it said counts no more. */
+    /** Removes a member that is gone. The round no longer waits for it and discards its report. */
     void forget(Member member) {
         asked.remove(member);
         answers.remove(member);
@@ -50,7 +50,7 @@ final class StopRound {
         return answers.isEmpty();
     }
 
-    /** Whether a member answered, and others did too. */
+    /** Whether this member and at least one other have answered. */
     boolean canSpare(Member member) {
         return answers.containsKey(member) && answers.size() > 1;
     }
@@ -60,9 +60,10 @@ final class StopRound {
     }
 
     /**
-     * Members of the old generation keep their seats, then those with state, then joiners.
+     * Selects up to {@code seats} members, preferring members of the previous generation, then workers that have state,
+     * then new workers.
      *
-     * @param old the generation before, or null
+     * @param old the previous generation, or null
      */
     List<Member> seated(int seats, Generation old) {
         List<Member> order = new ArrayList<>(answers.keySet());

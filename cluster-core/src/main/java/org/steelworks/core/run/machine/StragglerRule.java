@@ -10,15 +10,16 @@ import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
 
 /**
- * Which member all others wait for: one whose leaves take {@link #SLOW} times as long as the others' in the middle, twice in a row.
- * It is steady again once they take less than {@link #STEADY} times as long, twice in a row. Members say how fast they are every few
- * steps, and each time mean their fastest step, so that a pause makes nobody slow.
+ * Detects stragglers. A member is slow when its leaves take at least {@link #SLOW} times the median of the other
+ * members, in two consecutive reports. It is steady again when they take less than {@link #STEADY} times the median,
+ * also twice in a row. Members report every few steps and give the time of their fastest step, so a single pause does
+ * not count.
  */
 final class StragglerRule {
     static final int SLOW = 3;
     static final int STEADY = 2;
     private static final int TIMES = 2;
-    /** Less than that is noise of a small model. */
+    /** Smaller differences are noise, as seen with small models. */
     private static final long LEAST_NS = 20_000_000;
 
     private final Map<Member, Long> leavesNs = new HashMap<>();
@@ -26,18 +27,18 @@ final class StragglerRule {
     private final Set<Member> slow = new HashSet<>();
 
     /**
-     * Something that was not known before.
+     * A change in a member's straggler status.
      *
-     * @param slow whether the member is slow now, or is no more
-     * @param reason a sentence
+     * @param slow true if the member became slow, false if it recovered
+     * @param reason a description of the change
      */
     record Finding(boolean slow, Reason reason) {}
 
     /**
-     * A member says how long its leaves of a step take it. All have as many of them, or one more.
+     * Records how long a member takes for its leaves of one step. Leaf counts differ by at most one between members.
      *
-     * @param members of the generation
-     * @return null where that is nothing new
+     * @param members the number of members in the generation
+     * @return the change in status, or null if there is none
      */
     Finding said(Member member, long ns, int members) {
         leavesNs.put(member, ns);

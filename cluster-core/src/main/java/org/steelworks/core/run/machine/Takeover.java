@@ -7,7 +7,9 @@ import org.steelworks.core.generation.Member;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
 
-/** What a coordinator takes over from the journal and the run's folder when it starts, or when a chapter begins. */
+/**
+ * Restores a coordinator's state from the journal and the run folder at start-up, and resets it when a chapter begins.
+ */
 public final class Takeover {
     /** After a restart of the coordinator, how long it waits for the members of the running generation. */
     private static final long RESIDENT_GRACE_NS = 2_000_000_000L;
@@ -48,16 +50,15 @@ public final class Takeover {
     }
 
     /**
-     * Before any other input: the newest journalled plan.
+     * Restores the newest journalled plan. Must be called before any other input.
      *
-     * @param stopWasRequested whether a stop was asked for
-     * @param feedMoved whether blocks come from elsewhere now than that plan's members know: those that still train learn
-     *     of it with a generation, which is formed at once
+     * @param feedMoved whether the feed has moved since that plan. If so, a new generation is formed at once to give
+     *     the new address to the members that are still training
      */
     public void recover(GenerationPlan journalled, boolean stopWasRequested, boolean feedMoved) {
         data.feedMoved(feedMoved);
         generations.recover(journalled);
-        // the plan waited until that was recorded: files that say less are older copies of those that were written
+        // The plan was journalled only after its base was recorded, so files with fewer steps are stale copies.
         history.recover();
         saves.enter(journalled);
         watch.recover(Math.max(journalled.base().step(), history.accepted()));
@@ -71,15 +72,18 @@ public final class Takeover {
     }
 
     /**
-     * Before any other input but {@link #recover}: what is durable of changes of the data.
+     * Restores the durable state of data changes. Must be called before any input other than {@link #recover}.
      *
-     * @param waits whether some of them have no place yet
+     * @param waits whether some changes have not been assigned a step yet
      */
     public void data(DataPlace inForce, boolean waits) {
         planner.recoverData(inForce, waits);
     }
 
-    /** Before any worker registers: the last recorded step lacks its validation, because the run was stopped during it. */
+    /**
+     * Notes that the last recorded step lacks its validation loss because the run was stopped during validation. Must
+     * be called before any worker registers.
+     */
     public void validationMissing(long step) {
         recorder.validationMissing(step);
     }
@@ -95,7 +99,11 @@ public final class Takeover {
         planner.because(ReasonCode.CHAPTER_BEGINS.of());
     }
 
-    /** @param inGeneration the generation that a worker is in when it registers while the run waits */
+    /**
+     * Handles a worker that registers while the run is waiting.
+     *
+     * @param inGeneration the worker's current generation
+     */
     void onRegistered(Member member, long inGeneration) {
         if (recovering
                 && inGeneration == generations.number()
@@ -110,16 +118,19 @@ public final class Takeover {
         return !recovering || workers.allSeen() || waitedNs >= RESIDENT_GRACE_NS;
     }
 
-    /** The run has left the phase WAITING. */
+    /** Ends recovery. Called when the run leaves the phase WAITING. */
     void complete() {
         recovering = false;
     }
 
-    /** After a restart of the coordinator: why the recovered generation must be replaced although all its members still train. */
+    /**
+     * Returns why the generation recovered after a coordinator restart must be replaced even though all its members are
+     * still training.
+     */
     Optional<Reason> whyOutdated() {
         long lastStep = generations.plan().lastStep();
         if (data.place().generation() > generations.number()) {
-            // a change was made durable but its generation was not: steps decided since then do not count
+            // A data change became durable but its generation did not, so steps decided since then are invalid.
             return Optional.of(ReasonCode.DATA_CHANGED.of());
         } else if (intent.isEnding() && lastStep == settings.lastStep()) {
             return Optional.of(intent.reason());

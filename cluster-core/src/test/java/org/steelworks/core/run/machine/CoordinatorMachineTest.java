@@ -27,12 +27,12 @@ import org.steelworks.core.reason.Reason;
 import org.steelworks.core.run.machine.CoordinatorMachine.Phase;
 import org.steelworks.core.testkit.Faults;
 
-/** Single decisions of the coordinator's half; the orders of events are the simulation's business. */
+/** Tests individual decisions of the coordinator. The simulation covers event orderings. */
 class CoordinatorMachineTest {
     private static final long SECOND = 1_000_000_000L;
     private static final int LEAVES = 4;
 
-    /** Writes down what is caused; what a coordinator would answer at once is answered by the test. */
+    /** Records the machine's effects. The tests supply the responses that a real coordinator would send. */
     private static final class Effects implements CoordinatorPort {
         private final List<String> said = new ArrayList<>();
         private GenerationPlan journalled;
@@ -147,7 +147,7 @@ class CoordinatorMachineTest {
         return new Member(new WorkerId("n", slot), incarnation);
     }
 
-    /** Both workers register, a generation forms from the beginning, and all are ready. */
+    /** Registers the workers, forms a generation from the initial weights and reports all members ready. */
     private void run(Member... of) {
         members.clear();
         members.addAll(List.of(of));
@@ -170,10 +170,10 @@ class CoordinatorMachineTest {
     }
 
     /**
-     * Time passes until the phase changes.
+     * Advances time until the phase changes, by at most {@code seconds}.
      *
-     * @param beats what each member's heartbeats say; null for none
-     * @return the seconds that have passed
+     * @param beats returns the progress in a member's heartbeat, or null to send none
+     * @return the elapsed seconds
      */
     private double pass(double seconds, Function<Member, Progress> beats) {
         Phase phase = machine.phase();
@@ -284,7 +284,7 @@ class CoordinatorMachineTest {
             plan();
             waits.add((long) pass(1000, this::idle));
             if (machine.phase() == Phase.WAITING) {
-                // their processes were started anew
+                // The worker processes were restarted.
                 members.replaceAll(member -> member(member.worker().slot(), member.incarnation() + 1));
                 members.forEach(member -> machine.onRegistered(member, 0, nowNs));
             }
@@ -459,12 +459,12 @@ class CoordinatorMachineTest {
         assertThat(later.said).doesNotContain("find base");
     }
 
-    /** What a member says that is at a step, holds all of it, and was never told that a step is recorded. */
+    /** Returns the report of a member that holds the full state of a step and has received no acknowledgements. */
     private static StopReport at(long step, long enteredIn) {
         return at(step, enteredIn, 1);
     }
 
-    /** @param unrecorded first step that it was not told to be recorded */
+    /** @param unrecorded the first step that has not been acknowledged to the member */
     private static StopReport at(long step, long enteredIn, long unrecorded) {
         BitSet all = new BitSet();
         all.set(0);
@@ -523,7 +523,7 @@ class CoordinatorMachineTest {
         machine.onJournaled(2, nowNs);
         assertThat(effects.placed).isEqualTo(new DataPlace(7, 2));
 
-        // it is back, and had decided a step more that nobody else heard of
+        // The member returns, having decided a further step that no one else knows about.
         machine.onNotice(members.get(0), new StepNotice.Ready(2), nowNs);
         machine.onRegistered(members.get(1), 1, nowNs);
         machine.onNotice(members.get(0), new StepNotice.Stable(2, 8, List.of()), nowNs);
@@ -614,7 +614,7 @@ class CoordinatorMachineTest {
         members.forEach(member -> successor.onRegistered(member, 1, nowNs));
         assertThat(successor.phase()).isEqualTo(Phase.RUNNING);
 
-        // it was told that steps 6 and 7 are recorded
+        // The member has received acknowledgements for steps 6 and 7.
         List<StableStep> known = List.of(StableStep.unmeasured(decision(8)));
         successor.onNotice(members.get(0), new StepNotice.Stable(1, 9, known), nowNs);
         members.forEach(member -> successor.onStopReport(member, 1, at(9, 1, 8), nowNs));
@@ -695,7 +695,7 @@ class CoordinatorMachineTest {
         assertThat(effects.journalled.base().step()).isEqualTo(3);
     }
 
-    /** A generation is formed that has nothing but to save its base. */
+    /** Forms a generation whose only task is to save its base. */
     private void enterLast(long step, long generation) {
         machine.onRecorded(step - 1, nowNs);
         machine.onJournaled(generation, nowNs);

@@ -14,7 +14,7 @@ class StragglerRuleTest {
 
     private final StragglerRule rule = new StragglerRule();
 
-    /** All three say how fast they are; what the last one's word led to. */
+    /** Reports the times of all three members and returns the finding for the last one. */
     private StragglerRule.Finding turn(long last) {
         assertThat(rule.said(member(0), 100 * MS, 3)).isNull();
         assertThat(rule.said(member(1), 120 * MS, 3)).isNull();

@@ -8,11 +8,11 @@ import org.steelworks.ops.platform.machine.WorkerJvm;
 
 /** How the baseline is run. */
 public enum Baseline {
-    /** Eager PyTorch with scaled dot product attention, as it ships. */
+    /** Eager PyTorch with scaled dot product attention and default settings. */
     EAGER("eager", false, false),
-    /** The same with the allocator settings that the launcher gives our workers. */
+    /** Eager PyTorch with the allocator settings of Steelworks' workers. */
     EAGER_MALLOC("eager-malloc", false, true),
-    /** Each layer compiled, as it ships. */
+    /** Each layer compiled, with default settings. */
     COMPILE("compile", true, false),
     /** Each layer compiled, with our allocator settings. */
     COMPILE_MALLOC("compile-malloc", true, true);
@@ -32,7 +32,7 @@ public enum Baseline {
         return key;
     }
 
-    /** The rival of that name. */
+    /** Looks up a baseline by its key. */
     public static Baseline of(String key) {
         return Arrays.stream(values())
                 .filter(rival -> rival.key.equals(key))

@@ -17,15 +17,15 @@ import org.steelworks.data.read.RawFile;
 import org.steelworks.ops.examples.QuickstartCorpus;
 
 /**
- * Documents to measure with: Chinese and English prose, exercises and programs, with the blemishes of real data.
+ * A benchmark corpus. The generated one has Chinese and English prose, exercises and code, with the noise of real data.
  *
- * @param file one {@code {"text"}} a line
- * @param bytes of the texts as UTF-8
- * @param documents lines
+ * @param file a JSON Lines file with a {@code text} key per line
+ * @param bytes the total UTF-8 size of the texts
+ * @param documents the number of lines
  */
 public record BenchCorpus(Path file, long bytes, long documents) {
 
-    /** The corpus of a file of the user. */
+    /** Validates and measures an existing corpus file. */
     public static BenchCorpus of(Path file) throws IOException {
         long bytes = 0;
         long documents = 0;
@@ -48,7 +48,7 @@ public record BenchCorpus(Path file, long bytes, long documents) {
         return new BenchCorpus(file, bytes, documents);
     }
 
-    /** Writes the quickstart's texts, of one seed after the other, until there are enough. */
+    /** Generates a corpus of the given size from the quickstart documents, using successive seeds. */
     public static BenchCorpus make(Path folder, int megabytes) throws IOException {
         Path file = folder.resolve("corpus.jsonl");
         try (OutputStream out = new BufferedOutputStream(Files.newOutputStream(file))) {
@@ -64,7 +64,7 @@ public record BenchCorpus(Path file, long bytes, long documents) {
         return of(file);
     }
 
-    /** Bytes of text copied; records of other formats and broken ones are passed over. */
+    /** Copies JSON Lines documents and returns the bytes of text copied. Skips other formats and malformed records. */
     private static long copyTexts(Path source, OutputStream out, long most) throws IOException {
         String name = source.getFileName().toString();
         if (!name.contains(".jsonl")) {

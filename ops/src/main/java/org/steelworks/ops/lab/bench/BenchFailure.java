@@ -1,6 +1,6 @@
 package org.steelworks.ops.lab.bench;
 
-/** A measurement that cannot be made; the message says what, why and what to do. */
+/** Thrown if a benchmark cannot be run. The message gives the cause and the remedy. */
 public final class BenchFailure extends RuntimeException {
     public BenchFailure(String message) {
         super(message);

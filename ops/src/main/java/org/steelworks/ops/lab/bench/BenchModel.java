@@ -9,12 +9,12 @@ import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.RopeSpec;
 
 /**
- * The model and the step that are measured; the defaults are 50 million parameters of the seed's architecture.
+ * The model and batch shape of a benchmark. The command's defaults give a Steel-LLM model with 50 million parameters.
  *
- * @param intermediate inner width before division by {@code div}
- * @param sequence tokens of a sequence
- * @param microBatch sequences of a micro-batch
- * @param accumulate micro-batches of a step
+ * @param intermediate the inner width before division by {@code div}
+ * @param sequence tokens per sequence
+ * @param microBatch sequences per micro-batch
+ * @param accumulate micro-batches per step
  */
 public record BenchModel(
         int hidden,
@@ -31,12 +31,12 @@ public record BenchModel(
         int accumulate) {
     private static final double ROPE_THETA = 1_000_000;
 
-    /** The architecture for sequences of the step. */
+    /** Returns the architecture with a context length of {@code sequence}. */
     public ModelSpec spec() {
         return spec(sequence);
     }
 
-    /** The architecture for sequences up to a length. */
+    /** Returns the architecture with the given context length. */
     ModelSpec spec(int positions) {
         boolean raw = feedForward == FeedForwardKind.RAW;
         return ModelSpec.builder()
@@ -55,7 +55,7 @@ public record BenchModel(
         return microBatch * accumulate;
     }
 
-    /** The same for a baseline script; the names of its options are those of {@code bench/torch_baseline.py}. */
+    /** Returns these settings as options of {@code bench/torch_baseline.py}. */
     List<String> arguments() {
         List<String> arguments = new ArrayList<>();
         add(arguments, "--hidden", hidden);

@@ -21,8 +21,8 @@ import org.steelworks.core.model.ParameterTable;
 import org.steelworks.gpu.tensor.FlatVectors;
 
 /**
- * Writing a checkpoint: weights and both moments of all buckets with their checksums, synced, then the manifest and the
- * rename that publish it, as one worker and its node do it. Beside it torch.save of the same state, synced.
+ * Benchmarks saving a checkpoint against {@code torch.save} with fsync. As in a one-worker run, it writes and syncs the
+ * weights, moments and checksums, then publishes them with a manifest and a rename.
  *
  * @param baseline null for none
  */
@@ -30,7 +30,7 @@ public record CheckpointBench(BenchModel model, TorchBaseline baseline, int pair
     private static final long SEED = 1;
     private static final String MEMBER = "bench/w0";
 
-    /** Measures on the disk that has {@code folder}. */
+    /** Runs the benchmark on the disk that holds {@code folder}. */
     public ObjectNode run(Path folder) throws IOException {
         ParameterTable table = ParameterTable.of(model.spec());
         FlatVectors weights = FlatVectors.initial(table, SEED);
@@ -61,7 +61,10 @@ public record CheckpointBench(BenchModel model, TorchBaseline baseline, int pair
         return report;
     }
 
-    /** The bytes of a moment are those of its weights: what they are makes no difference to a disk. */
+    /**
+     * Writes a checkpoint and returns its size. The weights double as both moments, because content does not affect
+     * disk speed.
+     */
     private long write(FlatVectors weights, Path folder, long step) throws IOException {
         DirectoryStore store = new DirectoryStore(folder);
         List<Bucket> buckets = BucketPlan.of(weights.table()).buckets();

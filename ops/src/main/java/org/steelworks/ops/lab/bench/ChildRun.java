@@ -14,19 +14,19 @@ import org.steelworks.core.io.ChildProcess;
 import org.steelworks.ops.node.process.LogTail;
 
 /**
- * A child process that was run to its end, and the most memory that it and its descendants had in memory.
+ * The result of a finished child process.
  *
- * @param output what it wrote to standard output
- * @param peaks per process: peak resident memory in bytes (VmHWM of the kernel), the child itself first by pid
+ * @param output its standard output
+ * @param peaks the peak resident memory (VmHWM) of the child and each descendant in bytes, by pid
  */
 record ChildRun(String output, Map<Long, Long> peaks) {
     private static final long POLL_MS = 100;
-    /** To find descendants all processes of the machine are looked at, and what is measured may need that core itself. */
+    /** Descendants are listed rarely, because that scans all processes and takes CPU time from the benchmark. */
     private static final int POLLS_PER_SEARCH = 10;
 
     private static final int TAIL_LINES = 10;
 
-    /** Variables that the launcher sets for kernels of its own, and that a foreign program must not inherit. */
+    /** The launcher's tuning variables, which a baseline must not inherit. */
     private static final Set<String> LAUNCHER = Set.of(
             "OMP_NUM_THREADS",
             "MKL_NUM_THREADS",
@@ -40,11 +40,11 @@ record ChildRun(String output, Map<Long, Long> peaks) {
     }
 
     /**
-     * Runs a command and waits for it; an interrupt ends it.
+     * Runs a command to completion. An interrupt kills it.
      *
-     * @param environment set after the launcher's own variables are taken away
-     * @param log where its standard error goes
-     * @throws BenchFailure when it cannot start, or ends with another code than 0
+     * @param environment the variables to set after removing the launcher's
+     * @param log the file for standard error
+     * @throws BenchFailure if the command cannot start or exits with a non-zero code
      */
     static ChildRun of(List<String> command, Map<String, String> environment, Path folder, Path log)
             throws IOException {
@@ -106,7 +106,7 @@ record ChildRun(String output, Map<Long, Long> peaks) {
                 }
             }
         } catch (IOException e) {
-            // it has ended since it was listed; what was read before counts
+            // The process has exited. Keep its last reading.
         }
     }
 }

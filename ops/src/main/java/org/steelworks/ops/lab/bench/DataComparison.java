@@ -15,8 +15,8 @@ import org.steelworks.core.io.Disk;
 import org.steelworks.ops.jobs.prepare.InputNames;
 
 /**
- * Programs that do the same to a corpus, alternately; the first is what the others are compared with, in what they compute
- * too.
+ * Runs several implementations of a data task on one corpus in alternation. Compares the speed and output of each with
+ * those of the first, which is Steelworks.
  */
 public final class DataComparison {
     private static final String STEEL = "steel";
@@ -38,10 +38,10 @@ public final class DataComparison {
     }
 
     /**
-     * What is measured with.
+     * The programs to run.
      *
      * @param steel the launcher
-     * @param python interpreter with what {@code bench/requirements.txt} names; null for no baseline
+     * @param python an interpreter with {@code bench/requirements.txt} installed, or null for no baseline
      * @param script {@code bench/data_baseline.py}
      */
     public record Tools(Path steel, String python, Path script) {
@@ -53,8 +53,8 @@ public final class DataComparison {
     }
 
     /**
-     * {@code steel prepare} on one core and on two, beside Data-Juicer on one: its operators alone without their start, and its
-     * own command as a whole. Two processes, each on a core of its own, show what the machine gives to two at most.
+     * Compares {@code steel prepare} on one and two cores with Data-Juicer on one. Data-Juicer is timed both for its
+     * operators alone and as a whole command. Two independent pinned processes give the upper bound for two cores.
      */
     public static DataComparison prepare(
             Tools tools, BenchCorpus corpus, String recipe, Path baselineRecipe, int pairs, Consumer<String> progress) {
@@ -102,7 +102,7 @@ public final class DataComparison {
         return words;
     }
 
-    /** {@code steel tokenize} beside Hugging Face tokenizers, one thread each. */
+    /** Compares {@code steel tokenize} with Hugging Face tokenizers, on one thread each. */
     public static DataComparison tokenize(
             Tools tools, BenchCorpus corpus, Path tokenizer, int pairs, Consumer<String> progress) {
         String shell = "mkdir '{out}' && '%s' tokenize --tokenizer '%s' --threads 1 < '%s' > '{out}/ids.jsonl'"
@@ -111,7 +111,7 @@ public final class DataComparison {
         return withTokenizer(task, tools, corpus, tokenizer, List.of("sh", "-c", shell), pairs, progress);
     }
 
-    /** {@code steel pack} beside one process of the original packer. */
+    /** Compares {@code steel pack} with one process of Steel-LLM's packer. */
     public static DataComparison pack(
             Tools tools, BenchCorpus corpus, Path tokenizer, int pairs, Consumer<String> progress) {
         List<String> command = List.of(
@@ -133,7 +133,7 @@ public final class DataComparison {
         return withTokenizer(task, tools, corpus, tokenizer, command, pairs, progress);
     }
 
-    /** What is done, who else does it, and where both leave what they made. */
+    /** A task's name, its baseline's name, and the reader for both outputs. */
     private record Task(String name, String rival, DataOutput.Place output) {}
 
     private static DataComparison withTokenizer(
@@ -155,10 +155,11 @@ public final class DataComparison {
     }
 
     /**
-     * Measures. The {@code ratio} of a rival is our rate on one core divided by its own, {@code speed_up} is our rate on more
-     * cores divided by that on one; within each pair. A rival that computes something else is named with the difference.
+     * Runs the comparison. A baseline's {@code ratio} is our single-core rate divided by its rate. {@code speed_up} is
+     * our multi-core rate divided by our single-core rate. Both are computed within each pair. The report describes any
+     * difference in a baseline's output.
      *
-     * @throws BenchFailure where our own runs differ
+     * @throws BenchFailure if Steelworks' own runs differ in output
      */
     public ObjectNode run(Path folder) throws IOException {
         Map<String, List<DataJob.Run>> runs = new LinkedHashMap<>();

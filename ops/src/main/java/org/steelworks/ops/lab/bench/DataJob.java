@@ -12,25 +12,25 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
-/** Cleaning, tokenizing or packing of a whole corpus by one program. Every run begins in an empty folder. */
+/** One program's preprocessing, tokenizing or packing of a whole corpus. Every run starts in an empty folder. */
 interface DataJob {
     /**
-     * What a run took.
+     * The result of one run.
      *
-     * @param seconds of the job
-     * @param peakBytes resident memory of the largest process
-     * @param output what it made of the corpus, read behind the run
+     * @param seconds the elapsed time
+     * @param peakBytes the peak resident memory of the largest process
+     * @param output the output digests, computed after the timed part
      */
     record Run(double seconds, long peakBytes, DataOutput output) {}
 
     Run run(Path folder) throws IOException;
 
     /**
-     * Our command as a user types it; its start is part of the time.
+     * Runs a {@code steel} command, including its start-up in the time.
      *
-     * @param cores that it may run on, as {@code taskset} takes them
-     * @param command may name {@code {out}} for the folder of the run
-     * @param output told that folder
+     * @param cores the allowed cores, in {@code taskset} syntax
+     * @param command the command, in which {@code {out}} stands for the output folder
+     * @param output reads that folder
      */
     static DataJob steel(String cores, List<String> command, DataOutput.Place output) {
         return folder -> {
@@ -45,8 +45,8 @@ interface DataJob {
     }
 
     /**
-     * Two jobs at the same time, each with a folder of its own: what the machine gives to two that share nothing. Seconds are half
-     * of those of the slower one, so that a rate counts the work of both.
+     * Runs two independent jobs concurrently in separate folders. Reports half the slower job's time, so that the rate
+     * covers the work of both.
      */
     static DataJob both(DataJob first, DataJob second) {
         return folder -> {
@@ -64,7 +64,7 @@ interface DataJob {
             try {
                 run = first.run(folder);
             } finally {
-                // it runs in the folder, which is about to go
+                // Wait for the second job, because its folder is about to be deleted.
                 beside.handle((done, failure) -> done).join();
             }
             Run there = beside.join();
@@ -76,12 +76,15 @@ interface DataJob {
         };
     }
 
-    /** The Python script, on one core; it leaves its own start and its imports out. */
+    /** Runs the Python script on one core. The time excludes start-up and imports. */
     static DataJob python(String python, Path script, List<String> arguments, DataOutput.Place output) {
         return python(python, script, arguments, output, false);
     }
 
-    /** A program that the Python script starts as its users do, on one core; its start and imports are part of the time, like ours. */
+    /**
+     * Runs a program through the Python script on one core. The time includes start-up and imports, as for
+     * {@code steel}.
+     */
     static DataJob pythonWhole(String python, Path script, List<String> arguments, DataOutput.Place output) {
         return python(python, script, arguments, output, true);
     }

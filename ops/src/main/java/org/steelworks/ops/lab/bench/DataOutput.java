@@ -22,10 +22,9 @@ import org.steelworks.core.io.Disk;
 import org.steelworks.data.shard.ShardFile;
 
 /**
- * What a program made of a corpus, a digest for each item in order, so that programs that compute different things are not
- * compared as if they did the same.
+ * The ordered digests of a program's output items, used to check that compared programs did the same work.
  *
- * @param of what an item is, in the plural
+ * @param of the kind of item, as a plural noun
  */
 record DataOutput(String of, List<Digest128> items) {
 
@@ -38,12 +37,12 @@ record DataOutput(String of, List<Digest128> items) {
         DataOutput in(Path folder) throws IOException;
     }
 
-    /** Documents that were kept, by their texts. */
+    /** Digests the text of each kept document. */
     static DataOutput documents(Path file) throws IOException {
         return new DataOutput("documents", lines(file, "text", (text, digest) -> put(digest, text.textValue())));
     }
 
-    /** The ids of each text. */
+    /** Digests the token ids of each document. */
     static DataOutput ids(Path file) throws IOException {
         return new DataOutput("texts", lines(file, "ids", (ids, digest) -> {
             int[] each = new int[ids.size()];
@@ -53,9 +52,9 @@ record DataOutput(String of, List<Digest128> items) {
     }
 
     /**
-     * The blocks of a folder's shards; those at the end that repeat one id, which only fill the last file, left out.
+     * Digests the blocks in a folder's shards. Ignores trailing padding blocks, which repeat a single id.
      *
-     * @param length ids of a block
+     * @param length tokens per block
      */
     static DataOutput blocks(Path folder, int length) throws IOException {
         List<Digest128> blocks = new ArrayList<>();
@@ -105,12 +104,12 @@ record DataOutput(String of, List<Digest128> items) {
         digest.put(bytes);
     }
 
-    /** Of all items in order. */
+    /** Returns the combined digest of all items in order. */
     String digest() {
         return Digest128.combine(items).hex();
     }
 
-    /** How this differs from another, a sentence; empty where it does not. */
+    /** Describes how this output differs from another, or returns empty if they are equal. */
     Optional<String> differenceFrom(DataOutput other, String nameOfOther) {
         if (items.equals(other.items)) {
             return Optional.empty();
@@ -135,7 +134,7 @@ record DataOutput(String of, List<Digest128> items) {
                 same + 1));
     }
 
-    /** Items that the other lacks, counted as often as they are there. */
+    /** Counts the items that {@code other} lacks, with multiplicity. */
     private int without(DataOutput other) {
         Map<Digest128, Integer> left = new HashMap<>();
         other.items.forEach(item -> left.merge(item, 1, Integer::sum));

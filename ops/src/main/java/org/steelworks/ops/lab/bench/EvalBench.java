@@ -24,14 +24,14 @@ import org.steelworks.eval.task.LetterTask;
 import org.steelworks.eval.task.Style;
 
 /**
- * Questions by letters behind examples that all of them have in common, as {@code steel eval --style lm-eval} asks them, beside
- * lm-eval with transformers. Both find the same log-likelihoods, or nothing is reported.
+ * Benchmarks few-shot multiple-choice scoring, as in {@code steel eval --style lm-eval}, against lm-eval with
+ * transformers. All questions share the same examples. Fails unless both compute the same log-likelihoods.
  *
  * @param baseline {@code bench/model_baseline.py}; null for none
  */
 public record EvalBench(
         ModelSpec spec, int questions, int threads, TorchBaseline baseline, int pairs, Consumer<String> progress) {
-    /** What lm-eval's users compare to. */
+    /** The maximum difference in log-likelihood, the usual tolerance for lm-eval results. */
     static final double TOLERANCE = 1e-4;
 
     private static final String RIVAL = "lm-eval";
@@ -45,15 +45,15 @@ public record EvalBench(
     }
 
     /**
-     * One evaluation, without its start.
+     * One evaluation, excluding start-up.
      *
-     * @param seconds for all questions
-     * @param processor seconds that processors worked for it
-     * @param scores log-likelihoods of all letters, question by question
+     * @param seconds the wall time for all questions
+     * @param processor the CPU time in seconds
+     * @param scores the log-likelihoods of all answer letters, by question
      */
     record Sample(double seconds, double processor, List<Double> scores) {}
 
-    /** Measures; every pair asks with nothing remembered. */
+    /** Runs the benchmark. Every pair starts with an empty cache. */
     public ObjectNode run(Path folder) throws IOException {
         if (baseline != null && !baseline.programs(folder).contains(RIVAL)) {
             throw new BenchFailure(baseline.python()
@@ -63,7 +63,7 @@ public record EvalBench(
         Path model = UntrainedFolder.write(spec, folder);
         Path exam = Files.createDirectories(folder.resolve("exam"));
         InventedExam.write(exam, EXAMPLES, questions, UntrainedFolder.SEED);
-        // the first round is compiled as it runs
+        // Warm up the JIT.
         ask(model, exam);
         PairedRuns<Sample> runs = new PairedRuns<>(sample -> "%.0f ms per question, %.0f ms of CPU time"
                 .formatted(1e3 * sample.seconds / questions, 1e3 * sample.processor / questions));
@@ -82,7 +82,7 @@ public record EvalBench(
         if (baseline != null) {
             ObjectNode rival = report.putObject("baselines").putObject(RIVAL);
             put(rival, theirs);
-            // a rate is the inverse of a time: more is better, as in the other benches
+            // Divide their time by ours, so that higher is better as in the other benchmarks.
             Figures.put(rival, "ratio", Median.ofRatios(theirs, ours, Sample::seconds));
             Figures.put(rival, "processor_ratio", Median.ofRatios(theirs, ours, Sample::processor));
             rival.put("largest_difference", "%.1e".formatted(difference));
@@ -148,7 +148,7 @@ public record EvalBench(
                 scores);
     }
 
-    /** The largest difference of two evaluations. */
+    /** Returns the largest difference between the scores, and fails if it exceeds the tolerance. */
     static double difference(List<Double> ours, List<Double> theirs) {
         if (ours.size() != theirs.size()) {
             throw new BenchFailure("steel scored " + ours.size() + " letters and lm-eval " + theirs.size()
@@ -157,7 +157,7 @@ public record EvalBench(
         double largest = 0;
         for (int letter = 0; letter < ours.size(); letter++) {
             double difference = Math.abs(ours.get(letter) - theirs.get(letter));
-            // not a number is no agreement either
+            // The negated comparison also rejects NaN.
             if (!(difference <= TOLERANCE)) {
                 throw new BenchFailure(
                         "letter %d of question %d has the log-likelihood %f here and %f in lm-eval, more than %s apart: different work cannot be compared; please report it"

@@ -27,12 +27,13 @@ import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.ops.platform.machine.WorkerJvm;
 
 /**
- * The gradient exchange between worker processes of one machine: a media driver as the node has it, and one process per
- * member with the data plane, the frames and the reducer of training.
+ * Benchmarks the gradient exchange between worker processes on one machine. It uses a node's media driver, and one
+ * process per member with the real data plane and reducer.
  *
- * @param mebibytes of gradient
- * @param members worker processes
- * @param rounds timed rounds; six hundred more are run before them: the compilers of the JVM take that long for what is done a few times in a round
+ * @param mebibytes the gradient size
+ * @param members the number of worker processes
+ * @param rounds the number of timed rounds. They follow 600 warm-up rounds, which the JIT needs for code that runs only
+ *     a few times per round
  */
 public record ExchangeBench(int mebibytes, int members, int rounds) {
     private static final int WARM_UP = 600;
@@ -40,10 +41,10 @@ public record ExchangeBench(int mebibytes, int members, int rounds) {
     private static final int HIDDEN = 64;
 
     /**
-     * The timed rounds at the first member.
+     * The first member's measurements.
      *
-     * @param cpuSeconds of its process in all of them, without the thread that reduces
-     * @param bytes of the gradient
+     * @param cpuSeconds its CPU time over all timed rounds, excluding the reducer thread
+     * @param bytes the gradient size
      */
     record Sample(List<Double> seconds, double cpuSeconds, long bytes) {
         /** CPU time of a member for sending one gigabyte and receiving another. */
@@ -57,7 +58,7 @@ public record ExchangeBench(int mebibytes, int members, int rounds) {
         }
     }
 
-    /** A model whose gradient has the wanted size: its vocabulary makes up for what its one layer has not. */
+    /** Returns a one-layer model whose vocabulary is sized to give the requested gradient size. */
     private ModelSpec model() {
         long wanted = ((long) mebibytes << 20) / Float.BYTES;
         long layer = ParameterTable.of(model(1)).elements() - 2L * HIDDEN;
@@ -87,7 +88,7 @@ public record ExchangeBench(int mebibytes, int members, int rounds) {
         }
     }
 
-    /** Runs all members; the first that fails ends the others, and is what is told. Returns the first member's. */
+    /** Runs all members and returns the result of member 0. The first failure stops the others and is reported. */
     ChildRun inProcesses(IntFunction<List<String>> commands, Map<String, String> environment, Path folder) {
         ExecutorService waiting = Executors.newFixedThreadPool(members);
         AtomicReference<Throwable> first = new AtomicReference<>();
@@ -154,7 +155,7 @@ public record ExchangeBench(int mebibytes, int members, int rounds) {
         return command;
     }
 
-    /** What was set of {@code steel.aeron} for this process holds for the members too. */
+    /** Forwards this process's {@code steel.aeron} properties to the members. */
     private static List<String> aeronFlags() {
         return System.getProperties().stringPropertyNames().stream()
                 .filter(name -> name.startsWith("steel.aeron."))

@@ -9,7 +9,7 @@ import java.util.Map;
 import java.util.function.Consumer;
 
 /**
- * Our gradient exchange beside Gloo's all-reduce between as many processes, alternately.
+ * Compares our gradient exchange with Gloo's all-reduce, alternating runs with the same number of processes.
  *
  * @param baseline null for none
  */
@@ -21,7 +21,7 @@ public record ExchangeComparison(ExchangeBench bench, TorchBaseline baseline, in
         }
     }
 
-    /** Measures; a minute or so. */
+    /** Runs the comparison, which takes about a minute. */
     public ObjectNode run(Path folder) throws IOException {
         PairedRuns<Double> runs = new PairedRuns<>("%.2f GB/s"::formatted);
         List<Double> ours = runs.add("steel", () -> bench.run(folder).gigabytesPerSecond());

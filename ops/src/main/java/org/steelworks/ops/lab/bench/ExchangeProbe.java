@@ -42,11 +42,12 @@ import org.steelworks.gpu.reduce.RootMemory;
 import org.steelworks.gpu.tensor.FlatVectors;
 
 /**
- * The exchange of a training step without its mathematics, to measure it: every member has the gradient of one leaf;
- * roots go to the primaries as frames, primaries finish the tree on the device thread (sum, division, sum of squares,
- * digest) and send the reduced bucket to everybody; a round ends when all members have said that they have all of it.
- * Data plane, frames, memory and reducer are those of a run; the step machine, which decides what goes where, is
- * replaced by a fixed plan. One thread constructs and runs it.
+ * Runs a training step's gradient exchange without the forward and backward passes, for benchmarking. Each member has
+ * one leaf's gradient and sends its roots to the primaries. Each primary reduces on the device thread (sum, division,
+ * sum of squares, digest) and broadcasts the bucket. A round ends when every member has confirmed all buckets.
+ *
+ * <p>The data plane, memory and reducer are the real ones, but a fixed plan replaces the step machine. Construct and
+ * run it on the same thread.
  */
 public final class ExchangeProbe implements AutoCloseable {
     private static final long RUN_TAG = 1;
@@ -57,12 +58,12 @@ public final class ExchangeProbe implements AutoCloseable {
     private static final int DEVICE_QUEUE = 1 << 12;
 
     /**
-     * One member.
+     * The settings of one member.
      *
-     * @param member index of it
-     * @param inboxes of all members, by index
-     * @param model whose gradient is exchanged
-     * @param threads of the device
+     * @param member its index
+     * @param inboxes the endpoints of all members, by index
+     * @param model the model whose gradient is exchanged
+     * @param threads the number of device threads
      */
     public record Settings(int member, List<Endpoint> inboxes, ModelSpec model, int threads) {
         public Settings {
@@ -71,8 +72,8 @@ public final class ExchangeProbe implements AutoCloseable {
     }
 
     /**
-     * @param seconds of each timed round, from the moment all members were ready for it
-     * @param cpuSeconds of the process in these rounds, without the thread that reduces
+     * @param seconds the duration of each timed round, from when all members were ready
+     * @param cpuSeconds the process's CPU time in those rounds, excluding the reducer thread
      */
     public record Measurement(List<Double> seconds, double cpuSeconds) {}
 
@@ -94,7 +95,7 @@ public final class ExchangeProbe implements AutoCloseable {
     private Throwable failure;
     private long current;
 
-    /** What has arrived and been done of one round; frames of the next one may come before this member is there. */
+    /** The progress of one round. Its frames may arrive before this member starts it. */
     private final class Round {
         final int[] rootsHere = new int[buckets.size()];
         int reducedHere;
@@ -167,7 +168,7 @@ public final class ExchangeProbe implements AutoCloseable {
         return processNs - device.progress().cpuNs();
     }
 
-    /** Says hello until everybody has said it: a stream takes a while to open. */
+    /** Exchanges greetings with all members, retrying until their streams are open. */
     private void meet() {
         long saidNs = System.nanoTime() - HELLO_NS;
         boolean[] heard = new boolean[members];
@@ -190,7 +191,7 @@ public final class ExchangeProbe implements AutoCloseable {
 
     private void round(long number) {
         current = number;
-        // as the leaves of a step begin
+        // Reset the buffers as at the start of a step.
         reduced.drop();
         roots.dropOwn();
         roots.keepOwn(root(me), gradient);
@@ -274,7 +275,10 @@ public final class ExchangeProbe implements AutoCloseable {
                 SendListener.NONE);
     }
 
-    /** All members began with their number; the mean of all is exact in fp32, and stays what it is. */
+    /**
+     * Checks the result. Member i starts with the value i + 1, so the mean is exact in fp32 and the same in every
+     * round.
+     */
     private void check() {
         float mean = (members + 1) / 2f;
         for (int b = 0; b < buckets.size(); b++) {
@@ -306,7 +310,10 @@ public final class ExchangeProbe implements AutoCloseable {
         return IntStream.range(0, members).filter(m -> m != me).boxed().toList();
     }
 
-    /** All members hold all buckets. Either all of them are on this machine, or each is on its own. */
+    /**
+     * Returns the buckets that peers read from this member's shared memory. All members hold all buckets, and are
+     * either all on this machine or each on its own.
+     */
     private BitSet readers(boolean together) {
         BitSet mine = new BitSet();
         for (int b = 0; b < buckets.size(); b++) {

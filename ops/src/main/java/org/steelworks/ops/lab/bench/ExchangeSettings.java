@@ -3,7 +3,7 @@ package org.steelworks.ops.lab.bench;
 import com.typesafe.config.ConfigFactory;
 import org.steelworks.core.aeron.AeronSettings;
 
-/** {@code steel.aeron} of this process. */
+/** Loads this process's {@code steel.aeron} settings. */
 public final class ExchangeSettings {
     private ExchangeSettings() {}
 

@@ -4,13 +4,13 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.util.List;
 import java.util.function.ToDoubleFunction;
 
-/** Numbers of a report, rounded to what a measurement can say. */
+/** Writes measurements into a report, rounded to three decimals. */
 final class Figures {
     private static final double THOUSANDTHS = 1000;
 
     private Figures() {}
 
-    /** The median as {@code name}, least and most as {@code name_range}. */
+    /** Writes the median as {@code name}, and the minimum and maximum as {@code name_range}. */
     static void put(ObjectNode node, String name, Median median) {
         node.put(name, round(median.value()));
         node.putArray(name + "_range").add(round(median.least())).add(round(median.most()));

@@ -21,11 +21,11 @@ import org.steelworks.gpu.generate.Generator;
 import org.steelworks.gpu.generate.Sampling;
 
 /**
- * Greedy generation with a key-value cache: reading a prompt (prefill), then writing token by token (decode).
+ * Benchmarks prefill and decode of greedy generation with a KV cache.
  *
- * @param model its sequence is the prompt's length
- * @param newTokens tokens written behind it, at least 2
- * @param texts written side by side
+ * @param model the model; its sequence length is the prompt length
+ * @param newTokens the number of tokens to generate, at least 2
+ * @param texts the number of concurrent sequences
  * @param baseline null for none
  */
 public record GenerateBench(
@@ -51,7 +51,7 @@ public record GenerateBench(
 
     private record Sample(double prefill, double decode) {}
 
-    /** Measures; the model is made once, every pair begins with an empty cache. */
+    /** Runs the benchmark. The model is built once, and every pair starts with an empty cache. */
     public ObjectNode run(Path folder) throws IOException {
 
         Optional<TorchBaseline> library = library(folder);
@@ -94,7 +94,7 @@ public record GenerateBench(
         return model.spec(model.sequence() + newTokens);
     }
 
-    /** The script that runs transformers, where the baseline's Python has it. */
+    /** Returns the transformers baseline if the Python interpreter has it installed. */
     private Optional<TorchBaseline> library(Path folder) throws IOException {
         Optional<TorchBaseline> script = baseline == null ? Optional.empty() : baseline.beside("model_baseline.py");
         return script.isPresent() && script.get().programs(folder).contains(TRANSFORMERS) ? script : Optional.empty();
@@ -134,7 +134,7 @@ public record GenerateBench(
                 .mapToLong(written -> written.get(written.size() - 1))
                 .max()
                 .orElseThrow();
-        // tokens that came while other prompts were read say nothing of how fast it writes
+        // Tokens decoded while other prompts were still prefilling would distort the decode rate.
         long written = tokensNs.stream()
                 .flatMap(List::stream)
                 .filter(ns -> ns > allBegunNs)

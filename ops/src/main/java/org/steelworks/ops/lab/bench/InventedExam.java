@@ -8,7 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 
-/** Sums in words with four numbers to choose from, in CMMLU's layout. */
+/** Generates four-choice arithmetic word problems in CMMLU's layout. */
 final class InventedExam {
     static final String SUBJECT = "sums";
 
@@ -30,7 +30,7 @@ final class InventedExam {
         Files.write(folder.resolve(SUBJECT + ".csv"), rows, StandardCharsets.UTF_8);
     }
 
-    /** A header, then the rows; no field has a comma of its own. */
+    /** Returns a CSV header and rows. No field contains a comma. */
     static List<String> rows(int count, SplittableRandom random) {
         List<String> rows = new ArrayList<>(List.of("Question,A,B,C,D,Answer"));
         for (int row = 0; row < count; row++) {

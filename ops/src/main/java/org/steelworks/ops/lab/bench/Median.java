@@ -5,11 +5,7 @@ import java.util.List;
 import java.util.function.ToDoubleFunction;
 import java.util.stream.IntStream;
 
-/**
- * Middle and range of some measurements.
- *
- * @param value the middle one, or the mean of the two middle ones
- */
+/** The median, minimum and maximum of some measurements. */
 record Median(double value, double least, double most) {
     static Median of(List<Double> values) {
         if (values.isEmpty()) {
@@ -30,7 +26,7 @@ record Median(double value, double least, double most) {
         return of(samples.stream().mapToDouble(figure).toArray());
     }
 
-    /** Of {@code figure} of each over that of its partner in the same pair. */
+    /** Summarises the pairwise ratios of a figure between two lists of samples. */
     static <S> Median ofRatios(List<S> over, List<S> under, ToDoubleFunction<S> figure) {
         return of(IntStream.range(0, over.size())
                 .mapToObj(pair -> figure.applyAsDouble(over.get(pair)) / figure.applyAsDouble(under.get(pair)))

@@ -16,12 +16,13 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
 /**
- * SFT of a pretrained model in fp32 with {@code steel train}, beside a loop over transformers with the same rows, padding, batch
- * size, gradient accumulation and threads, and beside what {@code steel plan} predicts for the same recipe.
+ * Benchmarks fp32 SFT of a pretrained model with {@code steel train}. Compares it with a transformers loop that has the
+ * same rows, padding, batch size, gradient accumulation and threads, and with the prediction of {@code steel plan}.
  *
- * @param model Hugging Face folder
- * @param rank of a LoRA adapter on all linear layers, which the baseline trains with peft; 0 trains all weights
- * @param steps timed steps; one more runs before them
+ * @param model a Hugging Face folder
+ * @param rank the rank of a LoRA adapter on all linear layers, which the baseline trains with peft; 0 trains all
+ *     weights
+ * @param steps the number of timed steps, after one warm-up step
  * @param baseline {@code bench/model_baseline.py}; null for none
  */
 public record ModelTuningBench(
@@ -52,16 +53,15 @@ public record ModelTuningBench(
     }
 
     /**
-     * One run of one side.
+     * One run of one implementation.
      *
-     * @param rate tokens of the examples per second, without padding
-     * @param peak of the largest process, MiB
-     * @param allPeaks sum over all processes, MiB
-     * @param seconds of the whole command
+     * @param rate tokens per second, excluding padding
+     * @param peak the peak memory of the largest process, in MiB
+     * @param allPeaks the sum of all processes' peaks, in MiB
+     * @param seconds the duration of the whole command
      */
     private record Sample(double rate, double peak, double allPeaks, double seconds) {}
 
-    /** Measures. */
     public ObjectNode run(Path folder) throws IOException {
         SteelTraining training = new SteelTraining(steel, 1, threads);
         Path recipe = recipe(folder);

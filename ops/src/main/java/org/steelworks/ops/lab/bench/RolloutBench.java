@@ -24,11 +24,11 @@ import org.steelworks.gpu.generate.Generator;
 import org.steelworks.gpu.generate.Sampling;
 
 /**
- * Answers of a group, written side by side by the generator that runs of kind grpo use, beside programs that write as many tokens; and
- * steps of such a run, beside what {@code steel plan} says of them.
+ * Benchmarks GRPO rollouts. Compares generating a group of completions with baselines that generate the same number of
+ * tokens, and whole GRPO steps with the prediction of {@code steel plan}.
  *
- * @param answers of a group
- * @param newTokens of each answer
+ * @param answers completions per group
+ * @param newTokens tokens per completion
  * @param baseline {@code bench/model_baseline.py}; null for none
  */
 public record RolloutBench(
@@ -46,7 +46,7 @@ public record RolloutBench(
     private static final int STEPS = 3;
     private static final long SEED = 1;
     private static final double MEBI = 1 << 20;
-    /** Ten ticks of the clock that counts what processors worked: less of them says too little. */
+    /** Ten ticks of the CPU clock. Shorter measurements are too imprecise. */
     private static final double LEAST_PROCESSOR_SECONDS = 0.1;
 
     public RolloutBench {
@@ -57,10 +57,9 @@ public record RolloutBench(
         }
     }
 
-    /** @param processor seconds that processors worked: what other programs do meanwhile matters less to it */
+    /** @param processor the CPU time in seconds, which is less sensitive to other load than wall time */
     private record Sample(double seconds, double processor) {}
 
-    /** Measures. */
     public ObjectNode run(Path folder) throws IOException {
         Path model = UntrainedFolder.write(spec, folder);
         List<String> rivals = new ArrayList<>(RIVALS);
@@ -105,7 +104,7 @@ public record RolloutBench(
                 / 1e9;
     }
 
-    /** One group, measured over as many as the clock needs to tell. */
+    /** Returns the mean time per group, over enough groups for the CPU clock's resolution. */
     private Sample write(LanguageModel loaded) {
         double before = processorSeconds();
         long beganNs = System.nanoTime();

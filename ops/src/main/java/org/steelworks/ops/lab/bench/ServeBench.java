@@ -16,8 +16,8 @@ import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.spec.ModelSpec;
 
 /**
- * {@code steel serve} as its clients see it: one that asks alone, of a server with one slot, and eight at once, of one with eight.
- * Beside it programs that write the same number of tokens with the same model.
+ * Benchmarks {@code steel serve} from the client side: one client against a one-slot server, and eight concurrent
+ * clients against an eight-slot server. Baselines generate the same number of tokens with the same model.
  *
  * @param baseline {@code bench/model_baseline.py}; null for none
  */
@@ -38,18 +38,18 @@ public record ServeBench(
     }
 
     /**
-     * What one round found.
+     * The results of one round.
      *
-     * @param first seconds until a client that is alone has a token
-     * @param one the answer of one client
-     * @param many the answers of eight clients together
+     * @param first the time to first token for a single client, in seconds
+     * @param one the measurement with one client
+     * @param many the measurement with eight clients
      */
     private record Sample(double first, Answers one, Answers many) {}
 
     /**
-     * Answers that were written side by side.
+     * The measurement of a batch of concurrent completions.
      *
-     * @param processor seconds that processors worked for them: what other programs do meanwhile matters less to it
+     * @param processor the CPU time in seconds, which is less sensitive to other load than wall time
      */
     private record Answers(int tokens, double seconds, double processor) {
         private double rate() {
@@ -61,7 +61,7 @@ public record ServeBench(
         }
     }
 
-    /** Measures; both servers run to the end of all pairs. */
+    /** Runs the benchmark. Both servers stay up for all pairs. */
     public ObjectNode run(Path folder) throws IOException {
         Path model = UntrainedFolder.write(spec, folder);
         List<Sample> ours;
@@ -73,7 +73,7 @@ public record ServeBench(
                 ServerProcess shared = ServerProcess.start(model, MANY, threads, folder)) {
             ServeClient one = client(alone, 1);
             ServeClient many = client(shared, 2);
-            // the first requests are compiled as they run
+            // Warm up the JIT.
             for (int round = 0; round < WARM_UP; round++) {
                 one.write(1, PROMPT, newTokens);
                 many.write(MANY, PROMPT, newTokens);
@@ -118,7 +118,7 @@ public record ServeBench(
         return new Answers(texts * newTokens, seconds, server.processorSeconds() - before);
     }
 
-    /** What the second to fourth letter of a question take, each, for one that the first takes. */
+    /** Measures prefix caching: the mean time to score a question's later answer letters, relative to the first. */
     private static double laterLetter(ServeClient client) {
         List<Double> shares = new ArrayList<>();
         for (int question = 0; question < QUESTIONS; question++) {
@@ -151,7 +151,7 @@ public record ServeBench(
         put(node, "eight_clients", samples.stream().map(Sample::many).toList());
     }
 
-    /** More is better for us in both. */
+    /** Writes the rate and CPU-time ratios. In both, a value above 1 favours Steelworks. */
     private static void ratios(
             ObjectNode node, List<Sample> ours, List<Sample> theirs, Function<Sample, Answers> whose) {
         Figures.put(node, "ratio", Median.ofRatios(ours, theirs, sample -> whose.apply(sample)

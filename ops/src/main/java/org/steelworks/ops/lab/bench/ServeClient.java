@@ -18,7 +18,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.stream.IntStream;
 
-/** Asks a server for what is measured. No two prompts begin alike, but those of one question. */
+/** Sends benchmark requests to a server. Prompts are random, so only those of the same question share a prefix. */
 final class ServeClient {
     private static final int LETTERS = 4;
     private static final int NEVER = -100;
@@ -29,7 +29,7 @@ final class ServeClient {
     private final List<Integer> endTokens;
     private final SplittableRandom random;
 
-    /** @param endTokens that would end a text too early */
+    /** @param endTokens the EOS tokens, which are suppressed so that no completion ends early */
     ServeClient(String url, int vocabulary, List<Integer> endTokens, long seed) {
         this.completions = URI.create(url + "/completions");
         this.vocabulary = vocabulary;
@@ -37,7 +37,7 @@ final class ServeClient {
         this.random = new SplittableRandom(seed);
     }
 
-    /** Seconds until all of so many texts, asked for at once, are there. */
+    /** Sends {@code texts} concurrent completion requests and returns the seconds until all have finished. */
     double write(int texts, int promptTokens, int newTokens) {
         List<ObjectNode> orders = new ArrayList<>();
         for (int text = 0; text < texts; text++) {
@@ -59,7 +59,7 @@ final class ServeClient {
         return (System.nanoTime() - startNs) / 1e9;
     }
 
-    /** Seconds that each letter of a question takes, asked one after the other as lm-eval asks a server. */
+    /** Scores a question's answer letters one by one, as lm-eval does with a server. Returns the seconds for each. */
     List<Double> letters(int promptTokens) {
         int[] question = prompt(promptTokens);
         return IntStream.range(0, LETTERS)

@@ -12,7 +12,10 @@ import java.util.List;
 import org.steelworks.core.io.ChildProcess;
 import org.steelworks.ops.platform.machine.WorkerJvm;
 
-/** {@code steel serve} in a process of its own, on a free port of this machine. It ends with {@link #close}, and with this process. */
+/**
+ * Runs {@code steel serve} as a child process on a free local port. It stops on {@link #close} or when this process
+ * exits.
+ */
 final class ServerProcess implements AutoCloseable {
     private static final long END_SECONDS = 10;
     private static final String ADDRESS = "API ";
@@ -23,7 +26,7 @@ final class ServerProcess implements AutoCloseable {
 
     private ServerProcess(ChildProcess process, Path log) throws IOException {
         this.process = process;
-        // Ctrl-C ends this process without a finally
+        // Ctrl-C skips finally blocks, so use a shutdown hook.
         this.atExit = new Thread(process::terminate, "end of the server");
         Runtime.getRuntime().addShutdownHook(atExit);
         try {
@@ -35,7 +38,7 @@ final class ServerProcess implements AutoCloseable {
         }
     }
 
-    /** Starts it and waits until it answers. */
+    /** Starts the server and waits until it is ready. */
     static ServerProcess start(Path model, int slots, int threads, Path folder) throws IOException {
         Path log = folder.resolve("serve-" + slots + ".log");
         List<String> command = new ArrayList<>(WorkerJvm.command(
@@ -44,7 +47,7 @@ final class ServerProcess implements AutoCloseable {
         command.addAll(List.of("--slots", Integer.toString(slots), "--threads", Integer.toString(threads)));
         ProcessBuilder builder = new ProcessBuilder(command).redirectError(log.toFile());
         builder.environment().putAll(WorkerJvm.environment(threads));
-        // a key of the user's would be asked of us
+        // An inherited API key would make the server reject the benchmark's requests.
         builder.environment().remove("STEEL_API_KEY");
         return new ServerProcess(ChildProcess.start(builder), log);
     }
@@ -59,7 +62,7 @@ final class ServerProcess implements AutoCloseable {
                 + Files.readString(log, StandardCharsets.UTF_8).strip());
     }
 
-    /** Such as {@code http://127.0.0.1:8000/v1}. */
+    /** Returns the base URL, such as {@code http://127.0.0.1:8000/v1}. */
     String url() {
         return url;
     }
@@ -68,7 +71,7 @@ final class ServerProcess implements AutoCloseable {
         return process.pid();
     }
 
-    /** Seconds that processors have worked for it so far. */
+    /** Returns the server's CPU time so far. */
     double processorSeconds() {
         return process.handle().info().totalCpuDuration().orElse(Duration.ZERO).toNanos() / 1e9;
     }
@@ -80,7 +83,7 @@ final class ServerProcess implements AutoCloseable {
         try {
             Runtime.getRuntime().removeShutdownHook(atExit);
         } catch (IllegalStateException e) {
-            // this process is ending: the hook does the same once more
+            // The JVM is shutting down. The hook just terminates the server again.
         }
     }
 }

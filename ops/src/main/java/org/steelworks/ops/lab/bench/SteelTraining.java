@@ -13,7 +13,7 @@ import java.util.Map;
 import org.steelworks.core.io.Disk;
 
 /**
- * Training as a user starts it, and what was planned for it.
+ * Runs {@code steel train} and related commands as child processes.
  *
  * @param steel the launcher
  */
@@ -21,17 +21,17 @@ record SteelTraining(Path steel, int workers, int threads) {
     private static final String METRICS = "metrics.jsonl";
 
     /**
-     * A run.
+     * A finished run.
      *
-     * @param steps lines of its metrics
-     * @param process with the peaks of its workers
+     * @param steps its metrics lines
+     * @param process its output and the peak memory of its processes
      */
     record Run(List<JsonNode> steps, ChildRun process) {
         double firstLoss() {
             return steps.get(0).path("loss").asDouble();
         }
 
-        /** Of all steps but the first, which allocates. */
+        /** Sums a metric over all steps but the first, which includes allocation time. */
         double sumOfLater(String field) {
             return steps.stream()
                     .skip(1)
@@ -66,7 +66,7 @@ record SteelTraining(Path steel, int workers, int threads) {
         return new Run(steps, child);
     }
 
-    /** Examples as the model sees them, one JSON object a line, for a baseline to train on. */
+    /** Returns the tokenized examples as JSON Lines, for a baseline to train on. */
     String rows(Path recipe, Path folder) throws IOException {
         return ChildRun.of(
                         List.of(steel.toString(), "data", "show", recipe.toString(), "--json"),
@@ -76,7 +76,7 @@ record SteelTraining(Path steel, int workers, int threads) {
                 .output();
     }
 
-    /** What {@code steel plan} says of a recipe. */
+    /** Returns the JSON output of {@code steel plan}. */
     JsonNode plan(Path recipe, Path folder) throws IOException {
         ChildRun child = ChildRun.of(
                 List.of(

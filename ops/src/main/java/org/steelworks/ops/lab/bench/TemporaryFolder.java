@@ -5,9 +5,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import org.steelworks.core.io.Disk;
 
-/** A folder for the files of one command, which goes with it. */
+/** A temporary folder that is deleted when the command ends. */
 public record TemporaryFolder(Path path) implements AutoCloseable {
-    /** A new folder where the system keeps temporary files; Ctrl-C, which closes nothing, removes it too. */
+    /** Creates a folder in the system's temporary directory. A shutdown hook also removes it on Ctrl-C. */
     public static TemporaryFolder create() throws IOException {
         Path folder = Files.createTempDirectory("steel-bench");
         Runtime.getRuntime().addShutdownHook(new Thread(() -> {

@@ -15,13 +15,13 @@ import java.util.Set;
 import org.steelworks.core.spec.TrainSpec;
 
 /**
- * The PyTorch script beside which we measure. It prints one JSON object as its last line.
+ * Runs a PyTorch baseline script, which prints a JSON object as its last line.
  *
- * @param python interpreter with torch and numpy
- * @param script {@code bench/torch_baseline.py}, or one that understands the same options
+ * @param python an interpreter with torch and numpy
+ * @param script {@code bench/torch_baseline.py}, or a script with the same options
  */
 public record TorchBaseline(String python, Path script) {
-    /** Both first losses are of the same weights and rows in fp32, so only the order of sums differs. */
+    /** Both first-step losses use the same weights and rows in fp32, so only the summation order differs. */
     private static final double LOSS_TOLERANCE = 1e-3;
 
     public TorchBaseline {
@@ -30,7 +30,7 @@ public record TorchBaseline(String python, Path script) {
         }
     }
 
-    /** Checks that torch is there, once, before anything is measured; returns its version. */
+    /** Checks that torch is installed and returns its version. Call before measuring. */
     public String version(Path folder) throws IOException {
         try {
             return ChildRun.of(
@@ -47,7 +47,7 @@ public record TorchBaseline(String python, Path script) {
         }
     }
 
-    /** Training by a rival. */
+    /** Runs the training case with the given baseline variant. */
     JsonNode train(TrainBench bench, Baseline rival, Path folder) throws IOException {
         List<String> arguments = new ArrayList<>(List.of("--case", bench.precision()));
         arguments.addAll(bench.model().arguments());
@@ -60,25 +60,31 @@ public record TorchBaseline(String python, Path script) {
         return run(arguments, rival.environment(), folder);
     }
 
-    /** How a script is told the device; those that know the processor alone need not be. */
+    /** Returns the device option. It is omitted for the CPU, so that CPU-only scripts need not support it. */
     static List<String> device(String device) {
         return device.equals(TrainSpec.Device.CPU.key()) ? List.of() : List.of("--device", device);
     }
 
-    /** The script of that name beside this one; none beside a script of the user's. */
+    /** Returns the named script in this script's folder, if it exists. */
     Optional<TorchBaseline> beside(String name) {
         Path other = script.resolveSibling(name);
         return Files.isReadable(other) ? Optional.of(new TorchBaseline(python, other)) : Optional.empty();
     }
 
-    /** Which programs {@code bench/model_baseline.py}, which this script must be, finds in this Python. */
+    /**
+     * Returns the baseline libraries that the interpreter has installed. This script must be
+     * {@code bench/model_baseline.py}.
+     */
     Set<String> programs(Path folder) throws IOException {
         Set<String> programs = new LinkedHashSet<>();
         run(List.of("--case", "known"), Map.of(), folder).path("known").forEach(name -> programs.add(name.asText()));
         return programs;
     }
 
-    /** Seconds until the {@code first} and until {@code all} tokens of so many texts, by their number. */
+    /**
+     * Times generation for each batch size. Returns the seconds until the {@code first} token and until {@code all}
+     * tokens, keyed by batch size.
+     */
     JsonNode generate(
             String program, Path model, int threads, int promptTokens, int newTokens, List<Integer> texts, Path folder)
             throws IOException {
@@ -99,10 +105,10 @@ public record TorchBaseline(String python, Path script) {
     }
 
     /**
-     * SFT with transformers.
+     * Runs SFT with transformers.
      *
-     * @param firstLoss of our first step on the same rows
-     * @throws BenchFailure where its first loss is another
+     * @param firstLoss the loss of our first step on the same rows
+     * @throws BenchFailure if the baseline's first loss differs
      */
     JsonNode tune(
             Path model, int loraRank, Path rows, int threads, int microBatch, int batch, double firstLoss, Path folder)
@@ -129,12 +135,12 @@ public record TorchBaseline(String python, Path script) {
         }
     }
 
-    /** For scripts that load models: nothing is asked of the net, and what they keep goes with the folder. */
+    /** Returns an environment that keeps Hugging Face libraries offline, with their cache in {@code folder}. */
     static Map<String, String> offline(Path folder) {
         return Map.of("HF_HOME", folder.resolve("hf").toString(), "HF_HUB_OFFLINE", "1", "HF_DATASETS_OFFLINE", "1");
     }
 
-    /** A case that needs no rival. */
+    /** Runs the script and parses its last line. */
     JsonNode run(List<String> arguments, Map<String, String> environment, Path folder) throws IOException {
         List<String> command = new ArrayList<>(List.of(python, script.toString()));
         command.addAll(arguments);

@@ -18,13 +18,13 @@ import org.steelworks.data.shard.format.ShardHeader;
 import org.steelworks.data.shard.format.TokenType;
 
 /**
- * Training as a user runs it, {@code steel train} with its node and worker processes, on random tokens: data feed,
- * forward, backward, exchange, clipping and optimizer are all in the seconds of a step.
+ * Benchmarks {@code steel train} end to end on random tokens, with real node and worker processes. A step's time
+ * includes data loading, forward, backward, gradient exchange, clipping and the optimizer.
  *
  * @param steel the launcher
  * @param precision {@code fp32} or {@code bf16-mixed}
  * @param device {@code cpu} or {@code cuda}
- * @param steps timed steps; one more is run before them
+ * @param steps the number of timed steps, after one warm-up step
  */
 public record TrainBench(
         Path steel, BenchModel model, String precision, String device, int workers, int threads, int steps) {
@@ -34,10 +34,10 @@ public record TrainBench(
     /**
      * One run.
      *
-     * @param tokensPerSecond of the median timed step
-     * @param workerPeak largest peak resident memory of a process, which is a worker, bytes
-     * @param allPeak sum of the peaks of all processes, the node's included, bytes
-     * @param losses of all steps
+     * @param tokensPerSecond the median over the timed steps
+     * @param workerPeak the peak resident memory of the largest process, a worker, in bytes
+     * @param allPeak the sum of all processes' peaks, including the node, in bytes
+     * @param losses the loss of each step
      */
     record Sample(double tokensPerSecond, long workerPeak, long allPeak, List<Double> losses) {}
 
@@ -48,7 +48,6 @@ public record TrainBench(
         }
     }
 
-    /** Tokens of a step. */
     long tokensPerStep() {
         return (long) model.globalBatch() * model.sequence();
     }

@@ -14,8 +14,8 @@ import org.steelworks.core.model.FlopCount;
 import org.steelworks.core.model.ParameterTable;
 
 /**
- * Training beside rivals: in every pair we run once, then each rival, so that what the machine does meanwhile hits all.
- * A ratio is taken within a pair; the median of the pairs counts.
+ * Compares training speed with baselines. Each pair runs Steelworks and then every baseline, so that background load
+ * affects all alike. Ratios are computed within a pair, and their median is reported.
  */
 public final class TrainComparison {
     private static final double MEBI = 1 << 20;
@@ -39,7 +39,7 @@ public final class TrainComparison {
         this.progress = progress;
     }
 
-    /** Measures; minutes. */
+    /** Runs the comparison, which takes minutes. */
     public ObjectNode run(Path folder) throws IOException {
         bench.prepare(folder);
         PairedRuns<JsonNode> runs = new PairedRuns<>(
@@ -55,7 +55,7 @@ public final class TrainComparison {
         return report();
     }
 
-    /** GFLOP/s of the fastest product that the script tries in the type that the case multiplies in. */
+    /** Returns the script's best GEMM rate at the benchmark's precision, in GFLOP/s. */
     private double largestProduct(Path folder) throws IOException {
         List<String> arguments = new ArrayList<>(List.of("--case", "gemm"));
         arguments.addAll(bench.model().arguments());

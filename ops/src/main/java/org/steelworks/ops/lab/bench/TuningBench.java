@@ -13,10 +13,10 @@ import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.spec.ModelSpec;
 
 /**
- * Fine-tuning on examples that fill a quarter of a row on average, each in a row of its own and several in a row, beside a loop over
- * transformers with the same rows and the same padding. What counts is the rate of learnt tokens.
+ * Benchmarks SFT with and without packing, on examples that average a quarter of a row. The baseline is a transformers
+ * loop with the same unpacked rows and padding. Throughput counts only tokens that contribute to the loss.
  *
- * @param steps timed ones; one more is made before them
+ * @param steps the number of timed steps, after one warm-up step
  * @param baseline {@code bench/model_baseline.py}; null for none
  */
 public record TuningBench(
@@ -47,12 +47,11 @@ public record TuningBench(
     /**
      * One run.
      *
-     * @param rate learnt tokens per second
-     * @param peak memory of the largest process, MiB
+     * @param rate target tokens per second
+     * @param peak the peak memory of the largest process, in MiB
      */
     private record Sample(double rate, double peak) {}
 
-    /** Measures. */
     public ObjectNode run(Path folder) throws IOException {
         UntrainedFolder.write(spec, folder);
         writeExamples(folder);
@@ -100,7 +99,7 @@ public record TuningBench(
                         / MEBI));
     }
 
-    /** Answers of 1 to 7 sixteenths of a row: a digit is a token. */
+    /** Writes examples whose responses fill 1/16 to 7/16 of a row. Each digit is one token. */
     private void writeExamples(Path folder) throws IOException {
         SplittableRandom random = new SplittableRandom(SEED);
         StringBuilder lines = new StringBuilder();

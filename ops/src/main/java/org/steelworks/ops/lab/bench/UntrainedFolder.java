@@ -16,10 +16,10 @@ import org.steelworks.core.tensor.DType;
 import org.steelworks.eval.inference.ModelFolder;
 import org.steelworks.ops.run.export.GgufFiles;
 
-/** A model as training begins with it, in a folder that other programs load too: how fast it is does not depend on its weights. */
+/** Exports a randomly initialised model that baselines can also load. Speed does not depend on the weights. */
 final class UntrainedFolder {
     static final long SEED = 1;
-    /** Of the tokenizer that lies with it. */
+    /** The EOS tokens of the bundled tokenizer. */
     static final List<Integer> END_TOKENS = List.of(4093, 4095);
 
     private UntrainedFolder() {}

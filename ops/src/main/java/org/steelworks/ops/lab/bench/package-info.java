@@ -1,2 +1,2 @@
-/** Benchmarks, each of which measures this program beside a baseline in one run. */
+/** Benchmarks that compare Steelworks with a baseline in the same run. */
 package org.steelworks.ops.lab.bench;

@@ -13,25 +13,30 @@ import org.steelworks.ops.lab.LabCluster;
 import org.steelworks.ops.lab.LinkRate;
 import org.steelworks.ops.node.process.Signals;
 
-/** Does what a plan says to a lab whose cluster trains, and notes how long each fault held it up. Used by one thread. */
+/**
+ * Injects planned faults into a lab cluster during training and measures the recovery time of each. Not thread-safe.
+ */
 public final class Campaign {
     private static final long LOOK_MS = 20;
-    /** A fault that is not possible at its moment waits so long for its turn. */
+    /** How long a fault that cannot be injected on time is retried. */
     private static final double TURN_SECONDS = 60;
-    /** The last steps that a lost worker took part in are written within this time. */
+    /** The last steps that a lost worker took part in reach the metrics file within this time. */
     private static final double UNTOUCHED_SECONDS = 5;
 
-    /** Calm ones among them have a checkpoint in their midst, as often as all do. */
+    /**
+     * Covers a full checkpoint interval after the cold steps, so that the reference step time includes the usual share
+     * of checkpoints.
+     */
     private static final int CALIBRATION_STEPS = TimeBudget.COLD_STEPS + DrillRun.CHECKPOINT_EVERY;
 
     /** Changes the number of workers of the run. */
     @FunctionalInterface
     public interface Scale {
-        /** @return whether it could be told; the machine with the jobs may be down */
+        /** @return whether the request succeeded; the control node may be down */
         boolean to(int workers);
     }
 
-    /** Where the jobs are, beside the machines that have them. */
+    /** Controls the job database that the control nodes share. */
     public interface Database {
         void stop() throws IOException;
 
@@ -42,7 +47,10 @@ public final class Campaign {
 
     private record Waiting(Fault planned, double untilSeconds) {}
 
-    /** A fault whose recovery is awaited, and the generation that it hit, or -1 if it changes no member. */
+    /**
+     * An injected fault that awaits recovery. {@code generation} is the one that it hit, or -1 if it does not change
+     * the membership.
+     */
     private record Open(Observed begun, long generation) {}
 
     private final LabCluster lab;
@@ -52,7 +60,7 @@ public final class Campaign {
     private final Consumer<String> progress;
     private final long beganNs = System.nanoTime();
     private final PriorityQueue<Undo> undos = new PriorityQueue<>(Comparator.comparingDouble(Undo::atSeconds));
-    /** Machines to which something happens now. */
+    /** The machines with an active fault. */
     private final TreeSet<Integer> troubled = new TreeSet<>();
 
     /** Machines that are gone or cut off, and those that are starting. */
@@ -62,12 +70,12 @@ public final class Campaign {
     private final List<Open> open = new ArrayList<>();
     private final List<Observed> observed = new ArrayList<>();
 
-    /** With one machine that has the jobs. */
+    /** Creates a campaign for a cluster with one control node. */
     public Campaign(LabCluster lab, StepClock steps, Scale scale, Consumer<String> progress) {
         this(lab, null, steps, scale, progress);
     }
 
-    /** @param database of several machines that can have the jobs, or null */
+    /** @param database the database shared by several control nodes, or null */
     public Campaign(LabCluster lab, Database database, StepClock steps, Scale scale, Consumer<String> progress) {
         this.database = database;
         this.lab = lab;
@@ -82,8 +90,8 @@ public final class Campaign {
     }
 
     /**
-     * Makes all faults at their times, or as soon afterwards as they are possible, undoes them, and waits until the run has gone on
-     * after the last.
+     * Injects each fault at its planned time or as soon as possible afterwards, and undoes it later. Then waits up to
+     * {@code patienceSeconds} for the run to recover from all of them.
      */
     public List<Observed> run(List<Fault> plan, double patienceSeconds) throws IOException, InterruptedException {
         double from = now();
@@ -107,10 +115,10 @@ public final class Campaign {
     }
 
     /**
-     * Before the faults: has the run train undisturbed with each number of workers in turn, the most at last, so that a {@link TimeBudget}
-     * knows what calm steps take.
+     * Trains without faults on 1 to {@code workers} workers in turn, to give {@link TimeBudget} its reference step
+     * times. Call before injecting faults.
      *
-     * @throws IOException where the run does not, within that time for each number
+     * @throws IOException if any worker count takes longer than {@code patienceSeconds}
      */
     public void calibrate(int workers, double patienceSeconds) throws IOException, InterruptedException {
         for (int count = 1; count <= workers; count++) {
@@ -148,7 +156,7 @@ public final class Campaign {
                 if (!lab.workers(machine).isEmpty()) {
                     away.remove(machine);
                 } else if (database != null && lab.hasEnded(machine)) {
-                    // as its service does, where the database was away when it started
+                    // A node exits if the database is down at start-up. Restart it as a service manager would.
                     lab.start(machine);
                 }
             }
@@ -177,14 +185,14 @@ public final class Campaign {
         });
     }
 
-    /** When the run had gone on after a fault; NaN while that is not known. */
+    /** Returns the time at which training resumed after a fault, or NaN if it has not yet. */
     private double nextStep(Open one) {
         if (one.generation < 0) {
             return steps.last() > one.begun.step() ? now() : Double.NaN;
         }
         double began = one.begun.beganSeconds();
         if (steps.newestOf(one.generation) > began + UNTOUCHED_SECONDS) {
-            // steps wait for all members: who was lost was none of them
+            // Steps wait for all members, so the lost worker was not a member.
             return steps.firstAfter(began);
         }
         return steps.generation() > one.generation ? now() : Double.NaN;
@@ -205,7 +213,11 @@ public final class Campaign {
                         : one.note());
     }
 
-    /** @return whether it is dealt with: done, or passed over for good */
+    /**
+     * Tries to inject a fault.
+     *
+     * @return whether it was injected or permanently skipped
+     */
     private boolean begin(Fault planned, boolean late) throws IOException {
         Fault fault = planned.kind() == FaultKind.KILL_CONTROL ? planned.at(lab.leader()) : planned;
         steps.look(now());
@@ -225,7 +237,7 @@ public final class Campaign {
         if (fault.lastsSeconds() > 0) {
             troubled.add(fault.machine());
         }
-        // whoever is slow stays a member
+        // A slow machine remains a member.
         open.add(new Open(begun, changesNobody(fault.kind()) ? -1 : steps.generation()));
         return true;
     }
@@ -238,7 +250,10 @@ public final class Campaign {
         return kind == FaultKind.SLOW_MACHINE || kind == FaultKind.STOP_DATABASE;
     }
 
-    /** Why it is not done now: nothing happens to a machine twice at once, and most of those that can have the jobs stay. */
+    /**
+     * Returns why a fault cannot be injected now, or an empty string. A machine has at most one fault at a time, and a
+     * majority of shared control nodes must stay up.
+     */
     private String refusal(Fault fault) {
         if (fault.kind() != FaultKind.SCALE && troubled.contains(fault.machine())) {
             return fault.machine() == 0
@@ -252,7 +267,7 @@ public final class Campaign {
                 : "";
     }
 
-    /** Does it; a sentence where that was not possible. */
+    /** Injects a fault. Returns an empty string on success, or else the reason for skipping it. */
     private String act(Fault fault) throws IOException {
         int machine = fault.machine();
         switch (fault.kind()) {

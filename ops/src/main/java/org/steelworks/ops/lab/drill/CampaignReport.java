@@ -11,13 +11,13 @@ import java.util.Locale;
 import java.util.Map;
 
 /**
- * What a campaign found, for programs and as a page for people.
+ * The results of a fault campaign, written as JSON and HTML.
  *
- * @param meanSeconds between faults, as asked for
- * @param processor seconds that the lab's processes had a processor meanwhile
- * @param hash of the run's state at its end
- * @param calmHash of a run that nothing happened to
- * @param sameLedger whether their ledgers are equal, byte by byte
+ * @param meanSeconds the requested mean time between faults
+ * @param processor the CPU seconds of the lab's processes, by use
+ * @param hash the hash of the run's final state
+ * @param calmHash the hash of a fault-free reference run
+ * @param sameLedger whether the two ledgers are byte-identical
  */
 public record CampaignReport(
         long seed,
@@ -31,7 +31,7 @@ public record CampaignReport(
         boolean sameLedger) {
     private static final double[] BARS = {0.5, 1, 2, 3, 5, 8, 15, 30, 60, Double.POSITIVE_INFINITY};
 
-    /** Whether the run has the bits of the calm one. */
+    /** Returns whether the run matches the fault-free run bit for bit. */
     public boolean exact() {
         return hash.equals(calmHash) && sameLedger;
     }

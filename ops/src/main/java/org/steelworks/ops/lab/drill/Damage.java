@@ -2,9 +2,9 @@ package org.steelworks.ops.lab.drill;
 
 import java.io.IOException;
 
-/** Something broken on purpose that is mended once: when it is closed, or when this process is told to end before. Any thread. */
+/** An injected fault that is undone once, on {@link #close} or at JVM shutdown. Thread-safe. */
 public final class Damage implements AutoCloseable {
-    /** Breaks or mends. */
+    /** Injects or undoes a fault. */
     @FunctionalInterface
     public interface Act {
         void run() throws IOException;
@@ -21,10 +21,10 @@ public final class Damage implements AutoCloseable {
     }
 
     /**
-     * Breaks it.
+     * Injects a fault.
      *
-     * @param harm does all or nothing
-     * @param byHand what a person has to do where mending fails
+     * @param harm the injection, which must succeed fully or have no effect
+     * @param byHand instructions for the user if undoing fails
      */
     public static Damage of(Act harm, Act mend, String byHand) throws IOException {
         Damage damage = new Damage(mend, byHand);

@@ -13,12 +13,12 @@ import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.data.shard.format.ShardHeader;
 import org.steelworks.data.shard.format.TokenType;
 
-/** What a cluster trains while it is disturbed: a small model on random tokens, for as long as it is let. */
+/** The workload of a fault drill: a small model that trains on random tokens until it is stopped. */
 public final class DrillRun {
     /** Steps between two checkpoints. */
     public static final int CHECKPOINT_EVERY = 20;
 
-    /** Most workers that it takes: it has so many leaves. */
+    /** The maximum number of workers, which equals the number of leaves. */
     public static final int WORKERS = 4;
 
     private static final int WIDTH = 128;
@@ -28,12 +28,12 @@ public final class DrillRun {
 
     private DrillRun() {}
 
-    /** Writes tokens, model and recipe; gives the recipe. */
+    /** Writes the token shard, model config and recipe. Returns the recipe's path. */
     public static Path write(Path folder) throws IOException {
         return write(folder, WIDTH);
     }
 
-    /** The same with another hidden size: a model has about 52 times its square in parameters. */
+    /** Writes the workload with the given hidden size. The model has about {@code 52 * width * width} parameters. */
     public static Path write(Path folder, int width) throws IOException {
         int vocabulary = 16 * width;
         ModelSpec model = ModelSpec.builder()

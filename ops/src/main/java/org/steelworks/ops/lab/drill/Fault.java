@@ -3,13 +3,13 @@ package org.steelworks.ops.lab.drill;
 /**
  * One fault of a campaign.
  *
- * @param atSeconds when it begins, from the campaign's begin
- * @param machine that it happens to, from 1; 0 where it is none
- * @param lastsSeconds until it is undone; 0 where nothing is to be undone
- * @param workers that the run is to have after it; 0 where that stays
+ * @param atSeconds its start time, relative to the campaign's start
+ * @param machine the target machine, counted from 1, or 0 for none
+ * @param lastsSeconds the time until it is undone, or 0 if there is nothing to undo
+ * @param workers the new worker count, or 0 to leave it unchanged
  */
 public record Fault(double atSeconds, FaultKind kind, int machine, double lastsSeconds, int workers) {
-    /** The same at another machine. */
+    /** Returns a copy that targets another machine. */
     Fault at(int other) {
         return new Fault(atSeconds, kind, other, lastsSeconds, workers);
     }

@@ -6,9 +6,9 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.SplittableRandom;
 
-/** Faults at random moments, of random kinds, at random machines: the same for the same seed. */
+/** Generates a seeded, reproducible schedule of faults with random times, kinds and machines. */
 public final class FaultPlan {
-    /** After each other, so that every number is followed by a larger and a smaller one. */
+    /** The cycle of worker counts for scaling, which alternates between up and down. */
     private static final int[] WORKERS = {4, 2, 3, 1};
 
     /** Seconds between two losses of a burst. */
@@ -17,27 +17,27 @@ public final class FaultPlan {
     private static final int BURST_ONE_IN = 3;
     /** A burst lasts this long after its last loss: by default the cluster removes a silent machine after about 14 s. */
     private static final double BURST_TAIL_SECONDS = 18;
-    /** Machines that can have the jobs, where several can. */
+    /** The number of control nodes in a cluster with a shared database. */
     private static final int SHARED_CONTROLS = 3;
 
     private FaultPlan() {}
 
     /**
-     * Makes a plan: the times between faults are exponentially distributed. Some losses of a worker machine start a burst, in which all
-     * worker machines are killed or cut off 2, 4, 8 or 12 s apart.
+     * Generates a plan with exponentially distributed times between faults. Some losses of a worker machine start a
+     * burst, in which all worker machines are killed or cut off 2, 4, 8 or 12 s apart.
      *
-     * @param meanSeconds between two faults
-     * @param machines of the lab, the first of which has the jobs
+     * @param meanSeconds the mean time between faults
+     * @param machines the number of machines, of which the first is the control node
      */
     public static List<Fault> of(long seed, double meanSeconds, double seconds, int machines) {
         return of(seed, meanSeconds, seconds, machines, machines, false);
     }
 
     /**
-     * The same.
+     * Generates a plan for a cluster that may have several control nodes.
      *
-     * @param workers most that the run is to have
-     * @param shared whether several machines can have the jobs, which are in a database: all of them may be lost then, and it too
+     * @param workers the maximum worker count to scale to
+     * @param shared whether control nodes share a database; if so, any machine and the database can fail
      */
     public static List<Fault> of(
             long seed, double meanSeconds, double seconds, int machines, int workers, boolean shared) {

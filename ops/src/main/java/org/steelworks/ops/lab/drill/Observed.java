@@ -1,15 +1,17 @@
 package org.steelworks.ops.lab.drill;
 
 /**
- * What came of a fault.
+ * The outcome of a fault.
  *
- * @param step last decided step when it began
- * @param recoverySeconds until the next decided step; with another membership where the fault changes it. NaN where the campaign
- *     ended before, or another fault of the same machine was under way
- * @param note why nothing was done, or empty
+ * @param step the last decided step when it began
+ * @param recoverySeconds the time until the next decided step, in a new generation if the fault changed the membership.
+ *     NaN if the fault was skipped or the campaign ended first
+ * @param note why the fault was skipped, or empty
  */
 public record Observed(Fault fault, double beganSeconds, long step, double recoverySeconds, String note) {
-    /** Whether it was in time; what was not done, or not seen to its end, breaks no promise. */
+    /**
+     * Returns whether recovery met the promised time. Also true if the fault was skipped or no recovery was observed.
+     */
     public boolean kept() {
         return !(recoverySeconds > fault.kind().promisedSeconds());
     }

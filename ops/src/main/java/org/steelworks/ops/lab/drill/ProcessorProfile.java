@@ -16,14 +16,14 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * Processor time of some processes by {@link ProcessorUse}, from its start on. It is read from {@code /proc} every two seconds, so
- * what a thread did between the last reading and its end is missing. Any thread.
+ * Accumulates the CPU time of a set of processes by {@link ProcessorUse}. It samples {@code /proc} every two seconds,
+ * so it misses the time between a thread's last sample and its exit. Thread-safe.
  */
 public final class ProcessorProfile implements AutoCloseable {
     private static final long EVERY_SECONDS = 2;
     /** USER_HZ of Linux. */
     private static final double TICKS_PER_SECOND = 100;
-    /** Place of utime among the fields after the name, see proc(5); stime follows. */
+    /** The index of utime among the fields after the name; stime follows. See proc(5). */
     private static final int USER_TIME = 11;
 
     private final Supplier<List<ProcessHandle>> processes;
@@ -31,7 +31,7 @@ public final class ProcessorProfile implements AutoCloseable {
     private final Map<ProcessorUse, Double> seconds = new EnumMap<>(ProcessorUse.class);
     private Map<Path, Long> ticks = Map.of();
 
-    /** @param processes those that there are at the moment */
+    /** @param processes supplies the processes that are currently running */
     public ProcessorProfile(Supplier<List<ProcessHandle>> processes) {
         this.processes = processes;
         read();
@@ -39,7 +39,7 @@ public final class ProcessorProfile implements AutoCloseable {
         var unused = reader.scheduleWithFixedDelay(this::read, EVERY_SECONDS, EVERY_SECONDS, TimeUnit.SECONDS);
     }
 
-    /** Until now. */
+    /** Returns the CPU seconds used since this profile was created. */
     public synchronized Map<ProcessorUse, Double> seconds() {
         read();
         return new EnumMap<>(seconds);
@@ -52,7 +52,7 @@ public final class ProcessorProfile implements AutoCloseable {
                     Files.newDirectoryStream(Path.of("/proc", Long.toString(process.pid()), "task"))) {
                 threads.forEach(thread -> read(thread, now));
             } catch (IOException | DirectoryIteratorException e) {
-                // it has ended
+                // The process has exited.
             }
         }
         ticks = now;

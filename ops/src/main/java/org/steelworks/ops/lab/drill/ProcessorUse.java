@@ -3,7 +3,7 @@ package org.steelworks.ops.lab.drill;
 import java.util.List;
 import org.steelworks.core.spec.Keyed;
 
-/** What a thread of a node or worker has the processor for, told by its name. */
+/** Classifies the CPU time of a node's or worker's thread by the thread's name. */
 public enum ProcessorUse implements Keyed {
     KERNELS("kernels", "steel-device", "steel-reduce"),
     /** A shared media driver's thread has the name of its folder. */
@@ -22,7 +22,7 @@ public enum ProcessorUse implements Keyed {
         this.prefixes = List.of(prefixes);
     }
 
-    /** @param thread its name, of which Linux keeps 15 characters */
+    /** @param thread the thread name, which Linux truncates to 15 characters */
     static ProcessorUse of(String thread) {
         for (ProcessorUse use : values()) {
             if (use.prefixes.stream().anyMatch(thread::startsWith)) {
@@ -32,7 +32,7 @@ public enum ProcessorUse implements Keyed {
         return OTHER;
     }
 
-    /** For people. */
+    /** Returns the label for reports. */
     String words() {
         return words;
     }

@@ -4,11 +4,11 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * How long faults held a run up, until its next decided step.
+ * Statistics of the time from a fault to the next decided step.
  *
- * @param done how many were done and seen to their end
- * @param median seconds, NaN where none was
- * @param p99 seconds within which 99 of 100 were over
+ * @param done the number of faults with an observed recovery
+ * @param median the median in seconds, or NaN if there were none
+ * @param p99 the 99th percentile in seconds
  */
 public record Recoveries(int done, double median, double p99) {
     static Recoveries of(List<Observed> faults) {
@@ -16,7 +16,7 @@ public record Recoveries(int done, double median, double p99) {
         return new Recoveries(seconds.size(), quantile(seconds, 0.5), quantile(seconds, 0.99));
     }
 
-    /** Of all faults that were seen to their end, in order of their length. */
+    /** Returns the observed recovery times in ascending order. */
     static List<Double> seconds(List<Observed> faults) {
         return faults.stream()
                 .map(Observed::recoverySeconds)
@@ -31,10 +31,10 @@ public record Recoveries(int done, double median, double p99) {
                 : sorted.get((int) Math.min(sorted.size() - 1L, Math.ceil(share * sorted.size()) - 1));
     }
 
-    /** Of one kind. */
+    /** The statistics of one fault kind. */
     public record OfKind(FaultKind kind, Recoveries recoveries) {}
 
-    /** Of each kind that was done. */
+    /** Returns the statistics of each kind with at least one observed recovery. */
     public static List<OfKind> byKind(List<Observed> faults) {
         return Arrays.stream(FaultKind.values())
                 .map(kind -> new OfKind(

@@ -10,14 +10,14 @@ import java.util.Arrays;
 import java.util.List;
 import org.steelworks.ops.run.curves.MetricsTail;
 
-/** When each step of a run was first seen in its metrics. Used by one thread. */
+/** Records when each step first appears in a run's metrics. Not thread-safe. */
 public final class StepClock {
 
     /**
-     * A step as it was seen.
+     * An observed step.
      *
-     * @param seconds it took, as its line says
-     * @param atSeconds when its line was there
+     * @param seconds its duration according to the metrics
+     * @param atSeconds when its line was first read
      */
     public record Seen(long step, long generation, int workers, double seconds, double atSeconds) {}
 
@@ -25,14 +25,14 @@ public final class StepClock {
     private final List<Seen> steps = new ArrayList<>();
     private long last;
 
-    /** @param runs its folder, which may not be there yet, and copies of it */
+    /** @param runs the run folder and its replicas, which need not exist yet */
     public StepClock(Path... runs) {
         this.all = Arrays.stream(runs)
                 .map(run -> new MetricsTail(run.resolve("metrics.jsonl")))
                 .toList();
     }
 
-    /** Reads what has come since the last time. Steps that a run computes again after a loss of its files' end count once. */
+    /** Reads new metrics lines. A step that is recomputed after a rollback counts only once. */
     public void look(double nowSeconds) throws IOException {
         for (MetricsTail metrics : all) {
             metrics.readLines(() -> {}, (bytes, from, length) -> see(JSON.readTree(bytes, from, length), nowSeconds));
@@ -62,7 +62,7 @@ public final class StepClock {
         return steps.isEmpty() ? 0 : steps.get(steps.size() - 1).generation();
     }
 
-    /** When the newest step of a generation was seen; NaN where there is none. */
+    /** Returns when the newest step of a generation was observed, or NaN if it has none. */
     public double newestOf(long generation) {
         return steps.stream()
                 .filter(step -> step.generation() == generation)
@@ -80,7 +80,10 @@ public final class StepClock {
                 .orElse(Double.NaN);
     }
 
-    /** How many steps the newest generation has made after that one; 0 where it has another number of workers. */
+    /**
+     * Counts the newest generation's steps after {@code step}. Returns 0 if that generation has a different worker
+     * count.
+     */
     int steadyAfter(long step, int workers) {
         return (int) steps.stream()
                 .filter(one -> one.step() > step && one.generation() == generation() && one.workers() == workers)

@@ -7,26 +7,30 @@ import java.util.stream.Collectors;
 import org.steelworks.ops.lab.drill.StepClock.Seen;
 
 /**
- * Where the time of a campaign went, in seconds.
+ * A breakdown of a campaign's wall time, in seconds.
  *
- * @param useful what its steps take without faults: each as long as calm ones with as many workers on average
- * @param slower what they took beyond that
- * @param stalled the rest, in which no step that counts was under way: a fault is found, a generation forms, steps are replayed
+ * @param useful the time that its steps would take without faults, based on undisturbed steps with the same worker
+ *     count
+ * @param slower the extra time that the steps took
+ * @param stalled the remainder, spent detecting faults, forming generations and replaying steps
  */
 public record TimeBudget(double useful, double slower, double stalled) {
-    /** Processes that a fault ended start again and compile their code meanwhile, which slows the others down. */
+    /**
+     * How long steps count as disturbed after a fault. Restarted processes slow the others while they start up and
+     * JIT-compile.
+     */
     private static final double UNCALM_SECONDS = 60;
-    /** Fewer say too little. */
+    /** The minimum number of undisturbed steps for a reliable mean. */
     private static final int CALM_STEPS = 10;
-    /** The first ones of a generation have members that are cold, or still copy state. */
+    /** The number of steps to ignore at the start of a generation, while members warm up or copy state. */
     static final int COLD_STEPS = 3;
 
     /**
-     * Takes stock.
+     * Computes the breakdown.
      *
-     * @param warmSeconds from when steps say what is usual; at or before the campaign's begin
-     * @param fromSeconds when the campaign began
-     * @param faults of the campaign; those that were passed over change nothing
+     * @param warmSeconds the time from which steps may serve as the reference, at or before the campaign's start
+     * @param fromSeconds the campaign's start
+     * @param faults the campaign's faults; skipped ones are ignored
      */
     public static TimeBudget of(
             List<Seen> steps, double warmSeconds, double fromSeconds, double toSeconds, List<Observed> faults) {
@@ -47,7 +51,7 @@ public record TimeBudget(double useful, double slower, double stalled) {
         return new TimeBudget(useful, slower, all - useful - slower);
     }
 
-    /** All of the time. */
+    /** Returns the total time. */
     public double seconds() {
         return useful + slower + stalled;
     }
@@ -85,7 +89,10 @@ public record TimeBudget(double useful, double slower, double stalled) {
                 && fault.beganSeconds() + UNCALM_SECONDS > step.atSeconds() - step.seconds();
     }
 
-    /** The mean of calm steps. Where they are few, the median of all, which flatters a campaign that was never calm. */
+    /**
+     * Returns the mean duration of undisturbed steps. With too few of them, it uses the median of all steps, which
+     * overestimates useful time.
+     */
     private static double usual(List<Seen> calm, List<Seen> all) {
         return calm.size() >= CALM_STEPS
                 ? calm.stream().mapToDouble(Seen::seconds).average().orElseThrow()

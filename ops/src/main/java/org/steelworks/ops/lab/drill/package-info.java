@@ -1,2 +1,5 @@
-/** Faults on purpose: one at a time on a cluster, or many at random on the machines of a lab, beside what is promised. */
+/**
+ * Fault injection: single faults on a cluster, or random campaigns in a lab. Recovery times are compared with the
+ * promised ones.
+ */
 package org.steelworks.ops.lab.drill;

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.ops.examples.QuickstartCorpus;
 
-/** Our part of the comparisons, with the launcher as a user has it; Python need not be there. */
+/** Runs the Steelworks side of the data benchmarks through the launcher. Does not need Python. */
 class DataBenchSystemTest {
     @TempDir
     private Path folder;

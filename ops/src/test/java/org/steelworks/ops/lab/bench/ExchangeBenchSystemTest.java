@@ -13,9 +13,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Real member processes; each checks that what it has in the end is the mean of all gradients.
+ * Runs real member processes, each of which checks that it ends with the mean of all gradients.
  *
- * <p>The short form, a bench in which two workers exchange gradients, is {@link TrainBenchSystemTest}.
+ * <p>{@link TrainBenchSystemTest} is the quick variant, with two workers.
  */
 @Tag("long")
 class ExchangeBenchSystemTest {

@@ -15,7 +15,7 @@ import org.steelworks.core.spec.FeedForwardKind;
 import org.steelworks.core.spec.MlpKind;
 import org.steelworks.core.spec.ModelSpec;
 
-/** Evaluation and server with a model of a few thousand weights. */
+/** Runs the evaluation and serving benchmarks on a tiny model. */
 class ModelBenchSystemTest {
     private static final ModelSpec TINY =
             new BenchModel(16, 1, 2, 16, 1, 1, FeedForwardKind.RAW, MlpKind.RAW, 4096, 1024, 1, 1).spec();

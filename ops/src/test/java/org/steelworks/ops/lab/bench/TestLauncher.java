@@ -5,11 +5,14 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 
-/** What stands for the launcher in tests. */
+/** A stand-in for the {@code steel} launcher in tests. */
 final class TestLauncher {
     private TestLauncher() {}
 
-    /** The launcher without its build; with another code than 0 one that fails. */
+    /**
+     * Writes a launcher script that uses the test class path. With a non-zero {@code exitCode}, the script only fails
+     * with that code.
+     */
     static Path write(Path dir, int exitCode) throws IOException {
         String command = exitCode == 0
                 ? "exec \"%s\" --add-opens java.base/jdk.internal.misc=ALL-UNNAMED --add-opens java.base/java.nio=ALL-UNNAMED"

@@ -13,13 +13,13 @@ import org.steelworks.core.spec.MlpKind;
 import org.steelworks.core.spec.ModelSpec;
 
 /**
- * Real fine-tuning, started as the launcher would start it.
+ * Runs the fine-tuning benchmarks with real processes.
  *
- * <p>The short form, a bench of pretraining, is {@link TrainBenchSystemTest}.
+ * <p>{@link TrainBenchSystemTest} is the quick variant, for pretraining.
  */
 @Tag("long")
 class TuningBenchSystemTest {
-    /** Wide enough for the quickstart's tokenizer. */
+    /** The vocabulary is large enough for the quickstart's tokenizer. */
     private static final ModelSpec TINY =
             new BenchModel(16, 1, 2, 16, 1, 1, FeedForwardKind.RAW, MlpKind.RAW, 4096, 512, 1, 1).spec();
 

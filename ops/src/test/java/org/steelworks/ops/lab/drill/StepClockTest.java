@@ -31,7 +31,7 @@ class StepClockTest {
             step(i, 2, 1);
             clock.look(i);
         }
-        // a fault: the step that was under way took longer, and the run was still for a while
+        // A fault stalls the run and prolongs the step in progress.
         step(6, 1, 7);
         clock.look(12);
         for (int i = 7; i <= 10; i++) {

@@ -40,7 +40,7 @@ class TimeBudgetTest {
     void shouldLoseNothingToCalmStepsOfUnequalLength() {
         steps(3, 1, 2, 1.5);
         for (int i = 0; i < 5; i++) {
-            // every fourth one saves something
+            // Every fourth step saves a checkpoint.
             steps(3, 1, 2, 1);
             steps(1, 1, 2, 3);
         }
