@@ -8,15 +8,15 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 
-/** Finds out from two files of results whether models were asked in the same way. */
+/** Finds the settings that differ between two results files. */
 final class AskedRule {
     private static final List<String> WAYS = List.of("style", "split", "num_fewshot", "reward");
-    /** They say which model it is: to differ in it is what a comparison is for. */
+    /** Arguments that identify the model. They are expected to differ and are not reported. */
     private static final Set<String> MODEL = Set.of("pretrained", "weights_digest", "tokenizer_digest");
 
     private AskedRule() {}
 
-    /** Of the evaluations as a whole: what they were started with, the model aside. */
+    /** Returns the differences in the arguments of the whole evaluations, except those that identify the model. */
     static List<Difference> ofAll(JsonNode first, JsonNode second) {
         Map<String, String> one = arguments(first);
         Map<String, String> other = arguments(second);
@@ -30,7 +30,7 @@ final class AskedRule {
         return differences;
     }
 
-    /** Values may have commas, but no comma with a name and an equals sign behind it. */
+    /** Parses {@code model_args}. A value may contain commas, unless a name and an equals sign follow the comma. */
     private static Map<String, String> arguments(JsonNode results) {
         Map<String, String> arguments = new LinkedHashMap<>();
         for (String pair : results.path("config").path("model_args").asText().split(",(?=[a-z_]+=)")) {
@@ -42,7 +42,7 @@ final class AskedRule {
         return arguments;
     }
 
-    /** Of a task or a group. */
+    /** Returns the differences in the version and settings of one task or group. */
     static List<Difference> ofTask(JsonNode first, JsonNode second, String task) {
         List<Difference> differences = new ArrayList<>();
         add(

@@ -4,16 +4,16 @@ import java.util.List;
 import org.steelworks.core.reason.Reason;
 
 /**
- * Two models in one task, in one subject of it or in a group of them.
+ * The comparison of two models on one task, subject or group.
  *
- * @param group whether it stands for others
- * @param metric of the scores, such as {@code acc}
- * @param first score of the first model in its own evaluation; null where it has none
- * @param second score of the second one
- * @param tally over the questions that both were asked
- * @param otherPrompts of these, how many were asked in other words
- * @param differences in the way of asking
- * @param remarks what else a reader should know, a sentence each
+ * @param group whether this row aggregates other tasks
+ * @param metric the metric of the scores, such as {@code acc}
+ * @param first the first model's score in its own evaluation, or null if it has none
+ * @param second the second model's score, or null if it has none
+ * @param tally the outcomes of the shared questions
+ * @param otherPrompts the number of shared questions whose prompts differ
+ * @param differences the task settings that differ
+ * @param remarks further notes for the user, one sentence each
  */
 public record ComparedTask(
         String name,
@@ -30,7 +30,7 @@ public record ComparedTask(
         remarks = List.copyOf(remarks);
     }
 
-    /** Whether both were asked in the same way, so that their numbers can be compared. */
+    /** Whether both evaluations used the same settings and prompts, so that their scores are comparable. */
     public boolean askedAlike() {
         return differences.isEmpty() && otherPrompts == 0;
     }

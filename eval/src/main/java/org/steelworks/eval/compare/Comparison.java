@@ -19,15 +19,15 @@ import org.steelworks.eval.result.ResultFiles;
 import org.steelworks.eval.source.InvalidTaskData;
 
 /**
- * Two evaluations, question by question. It holds who was right and where the answers are; these are read when somebody wants to see
- * them.
+ * A per-question comparison of two evaluations. It holds only the outcomes and the file offsets of the answers, which
+ * are read on demand.
  *
- * @param firstModel name of the first model
- * @param differences in what the evaluations as a whole are unlike, the models aside
- * @param tasks groups, then what they are made of
- * @param remarks what else a reader should know, a sentence each
- * @param pairs questions that both were asked, in the order of the tasks
- * @param members tasks of a group
+ * @param firstModel the name of the first model
+ * @param differences the evaluation arguments that differ, except those that identify the model
+ * @param tasks the groups, followed by the individual tasks
+ * @param remarks further notes for the user, one sentence each
+ * @param pairs the shared questions, in task order
+ * @param members the tasks of each group
  */
 public record Comparison(
         ResultFiles first,
@@ -51,14 +51,14 @@ public record Comparison(
     /**
      * Compares the newest evaluations of two folders.
      *
-     * @throws IOException also where they have no task in common
+     * @throws IOException if they cannot be read or have no task in common
      */
     public static Comparison of(ResultFiles first, ResultFiles second) throws IOException {
         return new Pairing(first, second).compare();
     }
 
     /**
-     * Questions that somebody wants to see, those first about which the models differ.
+     * Returns the questions that match a filter. Questions that only one model answered correctly come first.
      *
      * @param task a task or a group, or empty for all
      */
@@ -70,7 +70,7 @@ public record Comparison(
                 .toList();
     }
 
-    /** Reads what was asked and answered, as many as are given. */
+    /** Reads the questions and answers of the given pairs from the samples files. */
     public List<Question> read(List<Pair> some) throws IOException {
         List<Question> questions = new ArrayList<>();
         for (Pair pair : some) {

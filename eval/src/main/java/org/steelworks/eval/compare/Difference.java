@@ -1,14 +1,14 @@
 package org.steelworks.eval.compare;
 
 /**
- * Something in which two evaluations are unlike.
+ * A setting that differs between two evaluations.
  *
- * @param what its name in the file of results
- * @param first its value in the first one; empty where it has none
- * @param second its value in the second one
+ * @param what the setting's name in the results file
+ * @param first the value in the first evaluation, or empty if absent
+ * @param second the value in the second evaluation, or empty if absent
  */
 public record Difference(String what, String first, String second) {
-    /** Such as {@code num_fewshot 0 / 5}. */
+    /** Formats the difference, for example {@code num_fewshot 0 / 5}. */
     public String text() {
         return what + " " + (first.isEmpty() ? "–" : first) + " / " + (second.isEmpty() ? "–" : second);
     }

@@ -1,6 +1,6 @@
 package org.steelworks.eval.compare;
 
-/** Which of two models was right about a question. */
+/** Which of two models answered a question correctly. */
 public enum Outcome {
     BOTH(true, true),
     FIRST(true, false),
@@ -19,17 +19,17 @@ public enum Outcome {
         return first ? second ? BOTH : FIRST : second ? SECOND : NEITHER;
     }
 
-    /** Whether the first one was right. */
+    /** Whether the first model was correct. */
     public boolean first() {
         return first;
     }
 
-    /** Whether the second one was right. */
+    /** Whether the second model was correct. */
     public boolean second() {
         return second;
     }
 
-    /** Whether one was right and the other wrong. */
+    /** Whether exactly one model was correct. */
     public boolean differ() {
         return first != second;
     }

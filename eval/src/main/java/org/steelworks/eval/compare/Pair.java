@@ -1,12 +1,12 @@
 package org.steelworks.eval.compare;
 
-/** A question that two models were asked: which of them was right, and where their answers are. */
+/** A question shared by two evaluations, with its outcome and the locations of both answers. */
 public record Pair(String task, Outcome outcome, Place first, Place second) {
     /**
-     * A line of a samples file.
+     * The byte range of a line in a samples file.
      *
-     * @param at its first byte
-     * @param length in bytes
+     * @param at the offset of the first byte
+     * @param length the length in bytes
      */
     public record Place(long at, int length) {}
 }

@@ -17,9 +17,9 @@ import org.steelworks.eval.result.ResultFiles;
 import org.steelworks.eval.score.ScoreReport;
 import org.steelworks.eval.source.InvalidTaskData;
 
-/** Reads two evaluations and finds the questions that both were asked, one task at a time. */
+/** Reads two evaluations and matches their shared questions, one task at a time. */
 final class Pairing {
-    /** Names of tasks that a sentence lists. */
+    /** The maximum number of task names listed in a message. */
     private static final int NAMED = 5;
 
     private final ResultFiles firstFiles;
@@ -105,7 +105,7 @@ final class Pairing {
         return results.path("group_subtasks").has(name);
     }
 
-    /** Tasks of a group, which may be made of groups. */
+    /** Returns the tasks of a group, including those of nested groups. */
     private static Set<String> members(JsonNode results, String group) {
         Set<String> tasks = new LinkedHashSet<>();
         for (JsonNode member : results.path("group_subtasks").path(group)) {
@@ -192,7 +192,9 @@ final class Pairing {
                 remarks);
     }
 
-    /** Scores are of all questions, counts of those in common: a reader should not take one for the other. */
+    /**
+     * Adds a remark if the question sets differ, because scores cover all questions but tallies only the shared ones.
+     */
     private void asked(List<Reason> remarks, Set<String> tasks) {
         long one = asked(first, tasks);
         long other = asked(second, tasks);

@@ -7,24 +7,24 @@ import java.util.stream.Stream;
 import org.steelworks.eval.task.answer.ChoiceItem;
 
 /**
- * A question with what two models answered.
+ * A question with the answers of two models.
  *
- * @param text of the question
- * @param options from A on; empty where an answer is free
- * @param right the right answer, as the data have it
+ * @param text the question text
+ * @param options the choices, starting with A, or empty for a free-form question
+ * @param right the reference answer from the data set
  */
 public record Question(
         String task, Outcome outcome, String text, List<String> options, String right, Answer first, Answer second) {
-    /** Characters of a text that are shown; a model may write on without end. */
+    /** The maximum number of characters shown of a text, since a model's output can be very long. */
     static final int LONGEST = 20_000;
 
     /**
-     * What a model answered.
+     * One model's answer.
      *
-     * @param found the letter, number or program that counts
-     * @param rule that found it; empty where letters were compared
-     * @param drawn whether no rule found a letter, so that one was drawn, the same for every model
-     * @param said the whole answer; empty where letters were compared
+     * @param found the extracted letter, number or program that was scored
+     * @param rule the extraction rule that matched, or empty if the letters were scored by likelihood
+     * @param drawn whether no rule found a letter, so that a random one was used, which is the same for every model
+     * @param said the full response, or empty if the letters were scored by likelihood
      */
     public record Answer(String found, String rule, boolean drawn, String said) {}
 
@@ -32,7 +32,7 @@ public record Question(
         options = List.copyOf(options);
     }
 
-    /** From the lines of the two samples files. */
+    /** Builds a question from its lines in the two samples files. */
     static Question of(String task, Outcome outcome, JsonNode first, JsonNode second) {
         JsonNode doc = first.path("doc");
         List<String> options = new ArrayList<>();

@@ -18,17 +18,17 @@ import org.steelworks.core.digest.JsonPlace;
 import org.steelworks.eval.source.InvalidTaskData;
 
 /**
- * Where each question of a samples file is, and whether it was answered rightly. What was asked and answered stays in the file, which
- * may be larger than memory.
+ * The offset and correctness of each question in a samples file. Prompts and answers stay in the file, which may be
+ * larger than memory.
  */
 final class SampleIndex {
     private static final JsonFactory JSON = new JsonFactory();
 
     /**
-     * A line.
+     * One line of the file.
      *
-     * @param judged whether it has a verdict
-     * @param prompt digest of what was asked, empty where the file has none
+     * @param judged whether the line has an {@code acc} value
+     * @param prompt the hash of the prompt, or empty if the line has none
      */
     record Sample(Pair.Place place, boolean judged, boolean right, String prompt) {}
 
@@ -38,7 +38,7 @@ final class SampleIndex {
 
     private SampleIndex() {}
 
-    /** Reads a file once, from the beginning to the end. */
+    /** Indexes a file in one pass. */
     static SampleIndex read(Path file) throws IOException {
         SampleIndex index = new SampleIndex();
         try (InputStream in = Files.newInputStream(file);
@@ -69,7 +69,7 @@ final class SampleIndex {
                 e);
     }
 
-    /** Whether no line ends behind a place: each whole one does. */
+    /** Whether no newline follows the offset. Every complete line ends with one. */
     private static boolean isLastLine(Path file, long place) throws IOException {
         try (InputStream in = new BufferedInputStream(Files.newInputStream(file))) {
             in.skipNBytes(Math.min(place, Files.size(file)));
@@ -106,17 +106,17 @@ final class SampleIndex {
                     + ": has no doc_hash, which identifies the question; this file was not written by steel eval");
         }
         int length = (int) (parser.currentLocation().getByteOffset() - at);
-        // some exams ask a question twice
+        // some benchmarks contain a question twice
         int time = seen.merge(question, 1, Integer::sum);
         samples.put(question + "#" + time, new Sample(new Pair.Place(at, length), judged, right, prompt));
     }
 
-    /** Lines by question, in the order of the file. */
+    /** The samples by question, in file order. */
     Map<String, Sample> samples() {
         return samples;
     }
 
-    /** Whether the file ends within a line, which is left out. */
+    /** Whether the last line is incomplete and was skipped. */
     boolean torn() {
         return torn;
     }

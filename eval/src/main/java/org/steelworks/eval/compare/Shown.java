@@ -2,13 +2,13 @@ package org.steelworks.eval.compare;
 
 import java.util.Locale;
 
-/** Which questions a reader wants to see. */
+/** Selects the questions to display by their outcome. */
 public enum Shown {
-    /** One was right, the other wrong. */
+    /** Exactly one model was correct. */
     DIFFER,
-    /** Only the first was right. */
+    /** Only the first model was correct. */
     FIRST,
-    /** Only the second was right. */
+    /** Only the second model was correct. */
     SECOND,
     /** Both were wrong. */
     NEITHER,
@@ -24,7 +24,7 @@ public enum Shown {
         };
     }
 
-    /** The word in addresses. */
+    /** The name used in URLs. */
     public String word() {
         return name().toLowerCase(Locale.ROOT);
     }

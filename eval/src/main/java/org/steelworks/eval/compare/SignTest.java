@@ -1,14 +1,14 @@
 package org.steelworks.eval.compare;
 
-/** Whether a difference between two models may be chance. */
+/** Tests whether the difference between two models is statistically significant. */
 final class SignTest {
     private SignTest() {}
 
     /**
-     * Exact two-sided binomial test on the questions that only one of the two has right: how likely a split at least as uneven
-     * is where each of them falls to either model with probability 1/2. Questions on which they agree say nothing.
+     * Runs an exact two-sided binomial test on the questions that only one model answered correctly. Under the null
+     * hypothesis, each such question favors either model with probability 1/2.
      *
-     * @return 1 where there is none
+     * @return the p-value, or 1 if there are no such questions
      */
     static double chance(long first, long second) {
         long all = first + second;
@@ -16,7 +16,7 @@ final class SignTest {
         if (2 * fewer == all) {
             return 1;
         }
-        // C(all, fewer) / 2^all by logarithms: neither fits a double for thousands of questions
+        // compute C(n, k) / 2^n in log space, because both terms overflow a double for thousands of questions
         double log = -all * StrictMath.log(2);
         for (long i = 1; i <= fewer; i++) {
             log += StrictMath.log((all - fewer + i) / (double) i);

@@ -1,12 +1,12 @@
 package org.steelworks.eval.compare;
 
 /**
- * How two models did on the questions that both were asked.
+ * The outcome counts over the questions shared by two evaluations.
  *
- * @param both of them were right
- * @param first alone was right
- * @param second alone was right
- * @param neither was right
+ * @param both questions that both models answered correctly
+ * @param first questions that only the first model answered correctly
+ * @param second questions that only the second model answered correctly
+ * @param neither questions that neither model answered correctly
  */
 public record Tally(long both, long first, long second, long neither) {
     static final Tally NONE = new Tally(0, 0, 0, 0);
@@ -23,12 +23,12 @@ public record Tally(long both, long first, long second, long neither) {
         return new Tally(both + other.both, first + other.first, second + other.second, neither + other.neither);
     }
 
-    /** Questions that both were asked. */
+    /** The number of shared questions. */
     public long questions() {
         return both + first + second + neither;
     }
 
-    /** How often models that are equally good differ at least as much: the sign test, exact and two-sided. */
+    /** The p-value of the exact two-sided sign test. */
     public double chance() {
         return SignTest.chance(first, second);
     }

@@ -1,2 +1,2 @@
-/** Two evaluations, question by question. */
+/** Compares two evaluations question by question. */
 package org.steelworks.eval.compare;

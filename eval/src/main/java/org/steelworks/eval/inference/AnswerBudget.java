@@ -39,7 +39,7 @@ public final class AnswerBudget implements Generator.TokenListener {
         return used < (opened && !closed ? reasoningTokens : answerTokens);
     }
 
-    /** The most tokens that the output can have. */
+    /** The maximum number of output tokens. */
     public int total() {
         return reasoningTokens + answerTokens;
     }

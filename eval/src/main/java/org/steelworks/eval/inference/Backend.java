@@ -8,21 +8,24 @@ import org.steelworks.eval.score.Likelihood;
 import org.steelworks.gpu.generate.Decoder;
 import org.steelworks.gpu.model.MicroBatchLoss;
 
-/** A model's weights, and what computes with them. All methods but {@link #digest} are for its device thread. */
+/**
+ * Holds a model's weights and runs inference on them. All methods except {@link #digest} must be called on the device
+ * thread.
+ */
 interface Backend extends AutoCloseable {
-    /** @param remembered bytes of its prefix cache */
+    /** @param remembered the size of the decoder's prefix cache in bytes */
     Decoder<?> decoder(long remembered);
 
-    /** Cross-entropy of a block, each token but the first given those before it. */
+    /** Computes the next-token cross-entropy of a block. */
     MicroBatchLoss loss(int[] block, int ignoreIndex, BooleanSupplier cancelled);
 
     /** The likelihood of each continuation, which does not depend on the others. */
     List<Likelihood> likelihoods(List<Continuation> continuations, BooleanSupplier cancelled);
 
-    /** What results depend on besides weights and arguments. */
+    /** The properties of the device that results depend on, besides weights and arguments. */
     Map<String, String> facts();
 
-    /** Of all weights. */
+    /** The digest of all weights. */
     Digest128 digest();
 
     @Override

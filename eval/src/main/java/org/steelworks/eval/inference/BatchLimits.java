@@ -3,13 +3,13 @@ package org.steelworks.eval.inference;
 import org.steelworks.gpu.generate.BatchGenerator;
 
 /**
- * How many sequences a {@link GenerationQueue} generates at once. Pure.
+ * Limits the number of sequences that a {@link GenerationQueue} generates at once. Pure.
  *
- * @param rows of a decoding step
- * @param memory bytes for the KV caches of open sequences; a larger sequence runs alone
+ * @param rows the batch size of a decoding step
+ * @param memory the bytes available for the KV caches of active sequences. A sequence that needs more runs alone.
  */
 record BatchLimits(ModelSize size, int rows, long memory) {
-    /** Fixed, because the bits on a GPU depend on it. */
+    /** Fixed, because bit-exact results on a GPU depend on the batch size. */
     static final int GPU_ROWS = 32;
 
     private static final int CPU_ROWS = 16;
@@ -17,7 +17,7 @@ record BatchLimits(ModelSize size, int rows, long memory) {
     /** Most answers end within this many tokens. */
     private static final int USUAL_TOKENS = 512;
 
-    /** @param torchRows the rows if libtorch computes the model, whose caches are not on the heap */
+    /** @param torchRows the batch size for the libtorch backend, whose KV caches are off-heap */
     static BatchLimits onCpu(ModelSize size, int torchRows, long heap) {
         return size.paged()
                 ? new BatchLimits(size, CPU_ROWS, (heap - size.weightBytes()) / 2)
@@ -28,7 +28,10 @@ record BatchLimits(ModelSize size, int rows, long memory) {
         return size.cacheBytes(BatchGenerator.capacity(size.spec(), promptLength, newTokens));
     }
 
-    /** New tokens to reserve memory for at first. Reserving for the longest possible answers would leave rows empty. */
+    /**
+     * Returns the number of new tokens to reserve memory for initially. Reserving for the longest possible answers
+     * would leave batch rows empty.
+     */
     int firstTokens(int promptLength, int wanted) {
         int tokens = wanted;
         while (tokens > USUAL_TOKENS && bytes(promptLength, tokens) > memory / rows) {

@@ -24,8 +24,10 @@ import org.steelworks.text.tokens.InvalidTokenizer;
 import org.steelworks.text.tokens.Tokenizer;
 
 /**
- * Conversations as tokens, by the chat template of a tokenizer's folder: the ids that transformers gives. Special tokens come
- * from the template alone: what a message spells like one is text. Safe for any thread while the tokenizer is open.
+ * Tokenizes conversations with a chat template, producing the same ids as transformers. Only the template can emit
+ * special tokens. Message text that spells a special token is encoded as plain text.
+ *
+ * <p>Thread-safe while the tokenizer is open.
  */
 public final class ChatPrompt {
     private final Tokenizer tokenizer;
@@ -56,7 +58,7 @@ public final class ChatPrompt {
         return of(tokenizer, text, Clock.system(ZoneId.systemDefault()));
     }
 
-    /** @param clock for templates that name the day */
+    /** @param clock provides the date for templates that include it */
     static ChatPrompt of(Tokenizer tokenizer, Clock clock) throws IOException {
         return of(tokenizer, tokenizer.chatTemplate(), clock);
     }
@@ -82,18 +84,18 @@ public final class ChatPrompt {
     }
 
     /**
-     * The prompt of an answer.
+     * Returns the token ids that prompt the assistant's next answer.
      *
-     * @throws RefusedConversation where the template does not take this conversation; the message is for who sent it
+     * @throws RefusedConversation if the template rejects the conversation. The message is meant for the client.
      */
     public int[] ids(List<ChatMessage> conversation) {
         return ids(new ChatRequest(conversation));
     }
 
     /**
-     * The same with tools and template options.
+     * Returns the prompt's token ids for a request with tools and template options.
      *
-     * @throws RefusedConversation as the other
+     * @throws RefusedConversation if the template rejects the request
      */
     public int[] ids(ChatRequest request) {
         return tokenizer.encodeChat(render(request), renderer.tokens());
@@ -114,22 +116,22 @@ public final class ChatPrompt {
         }
     }
 
-    /** The token that ends an answer; empty where there is none. */
+    /** The token that ends an answer, or empty if there is none. */
     public OptionalInt end() {
         return end;
     }
 
-    /** How the model may write tool calls; empty if its template has a format that cannot be parsed. */
+    /** The model's tool call formats, or empty if the template's format cannot be parsed. */
     public List<CallFormat> callFormats() {
         return renderer.support().formats();
     }
 
-    /** Whether the template's source has a tag of reasoning. */
+    /** Whether the template's source contains a reasoning tag. */
     public boolean hasReasoningTags() {
         return source.contains(Reasoning.OPEN) || source.contains(Reasoning.CLOSE);
     }
 
-    /** Whether the template's source names a variable. */
+    /** Whether the template's source mentions the given variable. */
     public boolean mentions(String option) {
         return Pattern.compile("\\b" + Pattern.quote(option) + "\\b")
                 .matcher(source)

@@ -3,10 +3,10 @@ package org.steelworks.eval.inference;
 import java.util.Arrays;
 
 /**
- * Tokens whose likelihood is wanted, with those before them.
+ * A token sequence to score, together with its context.
  *
- * @param ids the context, then the tokens to score; all but the last must fit the model
- * @param first index of the first token to score, at least 1
+ * @param ids the context followed by the tokens to score. All but the last token must fit the model's context length.
+ * @param first the index of the first token to score, at least 1
  */
 public record Continuation(int[] ids, int first) {
     public Continuation {
@@ -16,7 +16,7 @@ public record Continuation(int[] ids, int first) {
         }
     }
 
-    /** The tokens that the model reads. */
+    /** The model's input: all tokens except the last. */
     int[] input() {
         return Arrays.copyOf(ids, ids.length - 1);
     }

@@ -9,14 +9,16 @@ import java.util.Map;
 import java.util.function.BooleanSupplier;
 import org.steelworks.eval.score.Likelihood;
 
-/** How likely texts are behind a prompt: all that exams by letters ask of a model. */
+/** Computes the likelihoods of continuations of a prompt, for multiple-choice benchmarks that score answer letters. */
 public record ContinuationScores(LanguageModel model) {
 
     /**
-     * Scores each continuation. What several of them begin with is read once, so one pass is enough where each is one token.
+     * Scores each continuation. Shared prefixes are computed once, so single-token continuations need one forward pass
+     * in total.
      *
-     * @param prompt as tokens; with a continuation but its last token it must fit the model
-     * @param continuations of one token or more
+     * @param prompt the prompt's token ids. With all but the last token of a continuation, it must fit the context
+     *     length.
+     * @param continuations sequences of at least one token
      */
     public List<Likelihood> of(int[] prompt, List<int[]> continuations, BooleanSupplier cancelled) {
         Map<IntBuffer, float[]> behind = new HashMap<>();

@@ -12,9 +12,10 @@ import org.steelworks.gpu.generate.Adjustments;
 import org.steelworks.gpu.generate.Sampling;
 
 /**
- * How a model wants to be sampled: its {@code generation_config.json}, and the defaults of transformers for what that does not say.
+ * A model's default sampling settings from {@code generation_config.json}. Missing keys take the defaults of
+ * transformers.
  *
- * @param samples whether tokens are drawn where nobody says how; else the most likely one is taken
+ * @param samples whether to sample by default instead of decoding greedily
  */
 public record GenerationDefaults(
         boolean samples, double temperature, int topK, double topP, double minP, double repetitionPenalty) {
@@ -22,9 +23,9 @@ public record GenerationDefaults(
     private static final int USUAL_TOP_K = 50;
 
     /**
-     * What somebody asks for; null or empty where the model's own holds.
+     * A request's sampling options. Empty options take the model's defaults.
      *
-     * @param temperature 0 takes the most likely token
+     * @param temperature 0 selects greedy decoding
      */
     public record Wish(
             Optional<Double> temperature,
@@ -32,7 +33,7 @@ public record GenerationDefaults(
             Optional<Double> topP,
             Optional<Double> minP,
             Optional<Double> repetitionPenalty) {
-        /** Nothing in particular. */
+        /** Overrides nothing. */
         public static final Wish NONE =
                 new Wish(Optional.empty(), Optional.empty(), Optional.empty(), Optional.empty(), Optional.empty());
 
@@ -42,9 +43,9 @@ public record GenerationDefaults(
     }
 
     /**
-     * Those of a model's folder. A PEFT adapter without its own has those of its base.
+     * Reads the defaults from a model folder. A PEFT adapter without the file uses the defaults of its base model.
      *
-     * @param base replaces the base model of an adapter, or null
+     * @param base a replacement for the adapter's base model, or null
      */
     public static GenerationDefaults of(Path model, Path base) throws IOException {
         boolean ofBase = PeftConfig.isIn(model) && !Files.exists(model.resolve(FILE));
@@ -61,7 +62,7 @@ public record GenerationDefaults(
                 config.path("repetition_penalty").asDouble(1));
     }
 
-    /** How tokens are chosen for somebody's wish. */
+    /** Merges a request's options with these defaults. */
     public Sampling sampling(Wish wish, long seed, Adjustments adjustments) {
         double penalty = wish.repetitionPenalty.orElse(repetitionPenalty);
         if (!samples && !wish.draws()) {

@@ -15,9 +15,9 @@ import org.steelworks.gpu.generate.WritingListener;
 import org.steelworks.gpu.model.ComputeCancelled;
 
 /**
- * Generates the completions of one caller in batches, while that caller waits. They end in any order, and none depends on
- * the others or on the memory limit. A sequence that outgrows its memory starts again when there is room for its full
- * length. Not thread-safe.
+ * Generates one caller's completions in batches, blocking that caller. Completions finish in any order, and none
+ * depends on the others or on the memory limit. A sequence that outgrows its reserved memory restarts when there is
+ * enough for its maximum length. Not thread-safe.
  */
 public final class GenerationQueue implements AutoCloseable {
     /** Gets a completion on the caller's thread, and may add further prompts. */
@@ -107,7 +107,7 @@ public final class GenerationQueue implements AutoCloseable {
     private final Deque<Attempt> ended = new ArrayDeque<>();
     private RuntimeException failure;
 
-    /** @param makeRoom prepares the device for a sequence of so many positions, or throws */
+    /** @param makeRoom prepares the device for a sequence with the given number of positions, or throws */
     GenerationQueue(
             BatchLimits limits, SharedGenerator.OnDevice device, IntConsumer makeRoom, BooleanSupplier cancelled) {
         this.limits = limits;
@@ -116,7 +116,7 @@ public final class GenerationQueue implements AutoCloseable {
         this.cancelled = cancelled;
     }
 
-    /** The most sequences that are generated at once. */
+    /** The maximum number of sequences generated at once. */
     public int rows() {
         return limits.rows();
     }

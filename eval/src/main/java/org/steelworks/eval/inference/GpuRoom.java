@@ -8,10 +8,10 @@ import org.steelworks.gpu.tensor.DeviceMissingException;
 
 /** How a model divides the GPU memory that was free when it was loaded. Pure. */
 public final class GpuRoom {
-    /** A model is loaded if it has room for a sequence of this length. */
+    /** A model is loaded only if a sequence of this length also fits. */
     private static final int MIN_POSITIONS = 64;
 
-    /** The prefix cache gets this part of the memory for KV caches. */
+    /** The prefix cache gets the KV cache memory divided by this number. */
     private static final int PREFIX_DIVISOR = 3;
 
     private final String name;
@@ -34,7 +34,10 @@ public final class GpuRoom {
         return new GpuRoom(name, size, gpu);
     }
 
-    /** Why a GPU cannot run the model with a sequence of so many positions, and what to do; empty if it can. */
+    /**
+     * Returns the reason and remedy if the GPU cannot run the model with a sequence of the given length, or empty if it
+     * can.
+     */
     public static Optional<String> refusal(String name, ModelSize size, GpuBudget gpu, int rows, int positions) {
         return CudaSupportRule.refusal(
                         size.spec().attention().headSize(), size.device().precision(), gpu.capability())
@@ -45,7 +48,7 @@ public final class GpuRoom {
         return oneRow.cacheRoom(gpu.usableBytes()) / PREFIX_DIVISOR;
     }
 
-    /** Bytes for the KV caches of open sequences, beside a full prefix cache. */
+    /** The bytes left for the KV caches of active sequences when the prefix cache is full. */
     long openBytes(int rows) {
         InferenceFit fit = rows == 1 ? oneRow : size.onGpu(rows);
         return Math.max(0, fit.cacheRoom(gpu.usableBytes()) - prefixBytes());

@@ -35,8 +35,10 @@ import org.steelworks.text.tokens.InvalidTokenizer;
 import org.steelworks.text.tokens.Tokenizer;
 
 /**
- * A loaded model with its tokenizer, computing on a device thread of its own. Calls wait for each other and for
- * their result; results are a function of weights and arguments, and with libtorch of the thread count. Safe for any thread but the device's.
+ * A loaded model and its tokenizer, running on a dedicated device thread. Calls are serialized and block until their
+ * result is ready. Results depend on the weights and arguments, and with libtorch also on the thread count.
+ *
+ * <p>Thread-safe, but must not be called from the device thread.
  */
 public final class LanguageModel implements AutoCloseable {
     private static final int MOST_WAITING = 64;
@@ -44,7 +46,7 @@ public final class LanguageModel implements AutoCloseable {
     /** The prefix cache has room for this many sequences of full length. */
     private static final int KEPT_SEQUENCES = 4;
 
-    /** The CPU decoder's prefix cache takes at most this part of the heap. */
+    /** The CPU decoder's prefix cache is limited to the heap size divided by this number. */
     private static final int KEPT_HEAP_DIVISOR = 16;
 
     private final String name;
@@ -56,12 +58,12 @@ public final class LanguageModel implements AutoCloseable {
     private Backend backend;
     /** Null on a CPU. */
     private GpuRoom gpu;
-    /** For the calls that are not shared. */
+    /** The decoder for all calls except {@link #share}, which creates its own. */
     private Decoder<?> decoder;
-    /** Empty where it was not fine-tuned here. */
+    /** Empty unless the model was fine-tuned with Steelworks. */
     private Optional<TrainedPrompt> trained = Optional.empty();
 
-    /** Replaces its own chat template, such as to turn thinking on or off. */
+    /** Overrides the model's chat template, for example to turn thinking on or off. */
     private Optional<ChatTemplateText> switched = Optional.empty();
 
     private List<Integer> endTokens = List.of();
@@ -79,24 +81,24 @@ public final class LanguageModel implements AutoCloseable {
     /**
      * Loads a model.
      *
-     * @param path as {@link ModelFolder#open} takes it
-     * @param tokenizer folder of the tokenizer, or null for the one that lies with the model, if any
-     * @param on what it computes on
-     * @throws IOException when model or tokenizer cannot be read, or do not belong together
+     * @param path any path that {@link ModelFolder#open} accepts
+     * @param tokenizer the tokenizer's folder, or null to use the tokenizer stored with the model, if any
+     * @param on the device to run on
+     * @throws IOException if the model or tokenizer cannot be read, or they do not match
      */
     public static LanguageModel load(Path path, Path tokenizer, ModelDevice on) throws IOException {
         return load(new ModelChoice(path, tokenizer, null, Thinking.AUTO), on);
     }
 
-    /** The same with all that a user can replace. */
+    /** Loads a model with the user's overrides. */
     public static LanguageModel load(ModelChoice choice, ModelDevice on) throws IOException {
         return load(choice, on, size -> {});
     }
 
     /**
-     * Loads a model where there is memory for it.
+     * Loads a model after a memory check.
      *
-     * @param room hears what it is before the weights are read, and throws where there is no room
+     * @param room receives the model's size before the weights are read, and throws if the model does not fit
      */
     public static LanguageModel load(ModelChoice choice, ModelDevice on, Consumer<ModelSize> room) throws IOException {
         try (ModelFolder folder = ModelFolder.open(choice.path(), choice.base())) {
@@ -128,15 +130,15 @@ public final class LanguageModel implements AutoCloseable {
                         : trained.map(TrainedPrompt::generation).orElse(null));
     }
 
-    /** The end tokens of its generation settings; Llama 3 has several. */
+    /** The end tokens from the model's generation settings. Llama 3 has several. */
     List<Integer> endTokens() {
         return endTokens;
     }
 
     /**
-     * The model as training begins with it: the initial weights of a recipe's seed.
+     * Creates a model with the initial weights that training uses for the given seed.
      *
-     * @param tokenizer folder of the tokenizer, or null for none
+     * @param tokenizer the tokenizer's folder, or null for none
      */
     public static LanguageModel untrained(ModelSpec spec, long seed, Path tokenizer, ModelDevice on)
             throws IOException {
@@ -226,7 +228,7 @@ public final class LanguageModel implements AutoCloseable {
         return size;
     }
 
-    /** What users call it. */
+    /** The name shown to users. */
     public String name() {
         return name;
     }
@@ -235,15 +237,15 @@ public final class LanguageModel implements AutoCloseable {
         return spec;
     }
 
-    /** What a user should know of how it was found, a sentence each. */
+    /** Notes for the user about how the model was loaded, one sentence each. */
     public List<String> notes() {
         return notes;
     }
 
     /**
-     * Its tokenizer.
+     * Returns the tokenizer.
      *
-     * @throws IOException where none was given and none lies with the model
+     * @throws IOException if none was given and none is stored with the model
      */
     public Tokenizer tokenizer() throws IOException {
         return tokenizer.orElseThrow(() -> new IOException("no tokenizer was found for the model " + name
@@ -251,20 +253,20 @@ public final class LanguageModel implements AutoCloseable {
     }
 
     /**
-     * Its chat format: the one that it was fine-tuned with, or else that of its tokenizer.
+     * Returns the chat format used in fine-tuning, or else the tokenizer's.
      *
-     * @throws IOException as {@link ChatPrompt#of(Tokenizer)}
+     * @throws IOException if there is no tokenizer or no usable chat template
      */
     public ChatPrompt chat() throws IOException {
         return ChatPrompt.of(tokenizer(), chatTemplate());
     }
 
-    /** Prompts it in the plain format from now on. Call this before another thread gets the model. */
+    /** Switches to the plain prompt format. Call this before sharing the model with another thread. */
     public void usePlainFormat() throws IOException {
         switched = Optional.of(TemplateRule.plain(tokenizer()));
     }
 
-    /** The Jinja text of {@link #chat}; empty where neither training nor the tokenizer gives one. */
+    /** The Jinja source of {@link #chat}, or empty if neither training nor the tokenizer provides one. */
     public Optional<ChatTemplateText> chatTemplate() throws IOException {
         return switched.isPresent() ? switched : template(tokenizer(), trained);
     }
@@ -284,22 +286,24 @@ public final class LanguageModel implements AutoCloseable {
         return own.isEmpty() ? own : Optional.of(ThinkingRule.apply(own.get(), thinking, "--thinking"));
     }
 
-    /** Whether it was fine-tuned here, so that {@link #chat} gives the default system message of its training. */
+    /**
+     * Whether the model was fine-tuned with Steelworks. If so, {@link #chat} uses the default system message from
+     * training.
+     */
     public boolean isFineTuned() {
         return trained.isPresent();
     }
 
-    /** Whether {@link #tokenizer} has one. */
     public boolean hasTokenizer() {
         return tokenizer.isPresent();
     }
 
-    /** Digest of all weights as they are computed with, whatever file they came from. */
+    /** The digest of the loaded weights, independent of their file format. */
     public Digest128 digest() {
         return backend.digest();
     }
 
-    /** What results depend on besides weights and arguments, see {@link DeviceFacts}. */
+    /** The properties of the device that results depend on, besides weights and arguments. See {@link DeviceFacts}. */
     public Map<String, String> deviceFacts() {
         return onDevice("facts", backend::facts);
     }
@@ -313,7 +317,7 @@ public final class LanguageModel implements AutoCloseable {
         });
     }
 
-    /** Cross-entropy of a block, each token but the first given those before it. */
+    /** Computes the next-token cross-entropy of a block. */
     public MicroBatchLoss loss(int[] block, int ignoreIndex, BooleanSupplier cancelled) {
         checkLength(block.length - 1);
         return onDevice("loss", () -> {
@@ -325,7 +329,10 @@ public final class LanguageModel implements AutoCloseable {
         });
     }
 
-    /** The likelihood of each continuation. Those that begin alike should come in one call, which can share that work. */
+    /**
+     * Computes the likelihood of each continuation. Pass continuations with a common prefix in one call so that they
+     * can share its computation.
+     */
     public List<Likelihood> likelihoods(List<Continuation> continuations, BooleanSupplier cancelled) {
         for (Continuation text : continuations) {
             checkLength(text.ids().length - 1);
@@ -352,19 +359,19 @@ public final class LanguageModel implements AutoCloseable {
     }
 
     /**
-     * Lets many write with this model at once.
+     * Creates a generator that serves concurrent requests with this model.
      *
-     * @return to be closed before the model
+     * @return a generator that must be closed before the model
      */
     public SharedGenerator share(SharedGenerator.Limits limits) {
         return new SharedGenerator(size, limits, driver(backend.decoder(limits.remembered()), limits.rows()));
     }
 
     /**
-     * Lets one caller generate many completions in batches.
+     * Creates a queue for batched generation by a single caller.
      *
-     * @param torchCpuRows the batch size if libtorch computes on a CPU, where the last bits depend on it
-     * @return to be closed before the model
+     * @param torchCpuRows the batch size if libtorch runs on a CPU. It affects the last bits of the results.
+     * @return a queue that must be closed before the model
      */
     public GenerationQueue queue(int torchCpuRows, BooleanSupplier cancelled) {
         BatchLimits limits = gpu == null
@@ -373,7 +380,7 @@ public final class LanguageModel implements AutoCloseable {
         return queue(limits, cancelled);
     }
 
-    /** Bytes that the GPU has for the texts of {@link #share} if no prefix is cached; unlimited on a CPU. */
+    /** The GPU bytes available for the KV caches of {@link #share} when no prefix is cached. Unlimited on a CPU. */
     public long cacheRoom(int rows) {
         return gpu == null ? Long.MAX_VALUE : gpu.openBytes(rows) + gpu.prefixBytes();
     }

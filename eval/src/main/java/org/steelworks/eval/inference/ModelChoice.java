@@ -4,10 +4,10 @@ import java.nio.file.Path;
 import org.steelworks.core.spec.Thinking;
 
 /**
- * A model to load, and the parts of it that the user replaces.
+ * A model to load, with the user's overrides.
  *
- * @param path as {@link ModelFolder#open} takes it
- * @param tokenizer null for the model's own
- * @param base null for the base model that an adapter names
+ * @param path any path that {@link ModelFolder#open} accepts
+ * @param tokenizer the tokenizer's folder, or null for the model's own
+ * @param base the base model's folder, or null for the one named by the adapter
  */
 public record ModelChoice(Path path, Path tokenizer, Path base, Thinking thinking) {}

@@ -6,12 +6,13 @@ import org.steelworks.gpu.tensor.Placement;
 import org.steelworks.gpu.vector.PackedWeights;
 
 /**
- * What a model computes on. With libtorch, results of different devices and thread counts differ in the last bits.
+ * The device and numeric settings that a model runs with. With libtorch, results differ in the last bits between
+ * devices and thread counts.
  *
- * @param placement of its tensors
- * @param threads of the CPU's kernels
- * @param precision of the matrix products
- * @param int8 whether weights are rounded to 8 bits, which only the CPU decoder does
+ * @param placement the location of the model's tensors
+ * @param threads the number of threads for CPU kernels
+ * @param precision the precision of matrix multiplications
+ * @param int8 whether weights are quantized to 8 bits, which only the CPU decoder supports
  */
 public record ModelDevice(Placement placement, int threads, TrainSpec.Precision precision, boolean int8) {
     public ModelDevice {
@@ -20,12 +21,12 @@ public record ModelDevice(Placement placement, int threads, TrainSpec.Precision 
         }
     }
 
-    /** With the model's own weights. */
+    /** Creates settings without quantization. */
     public ModelDevice(Placement placement, int threads, TrainSpec.Precision precision) {
         this(placement, threads, precision, false);
     }
 
-    /** The processor. */
+    /** Returns settings for fp32 on the CPU. */
     public static ModelDevice cpu(int threads) {
         return new ModelDevice(Placement.HOST, threads, TrainSpec.Precision.FP32);
     }
@@ -35,7 +36,7 @@ public record ModelDevice(Placement placement, int threads, TrainSpec.Precision 
         return new ModelDevice(Placement.HOST, threads, precision, int8);
     }
 
-    /** The same with weights of 8 bits. */
+    /** Returns a copy with int8 quantization. */
     public ModelDevice quantized() {
         return new ModelDevice(placement, threads, precision, true);
     }
@@ -44,12 +45,12 @@ public record ModelDevice(Placement placement, int threads, TrainSpec.Precision 
         return placement == Placement.CUDA;
     }
 
-    /** Otherwise libtorch computes the model. */
+    /** Whether the CPU decoder runs the model instead of libtorch. */
     public boolean usesCpuDecoder(ModelSpec spec) {
         return placement == Placement.HOST && precision == TrainSpec.Precision.FP32 && PackedWeights.supports(spec);
     }
 
-    /** Names it where results of another one are not taken for its own. */
+    /** Returns a key that distinguishes settings whose results are not interchangeable. */
     public String identity(ModelSpec spec) {
         if (usesCpuDecoder(spec)) {
             return int8 ? "vector-int8" : "vector";

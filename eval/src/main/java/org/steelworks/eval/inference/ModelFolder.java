@@ -29,8 +29,9 @@ import org.steelworks.gpu.tensor.FlatVectors;
 import org.steelworks.text.tokens.Tokenizer;
 
 /**
- * What a user means by a model: a Hugging Face folder, a PEFT adapter, a checkpoint, a folder of checkpoints, or a run's folder, of
- * which the newest sound checkpoint is taken. An adapter appears merged into its base. Not thread-safe.
+ * A model opened from a user's path: a Hugging Face folder, a PEFT adapter, a checkpoint, a folder of checkpoints or a
+ * run's folder. The last two resolve to their newest valid checkpoint. An adapter is presented as merged into its base
+ * model. Not thread-safe.
  */
 public final class ModelFolder implements Closeable {
     private static final String TOKENIZER = "tokenizer";
@@ -67,9 +68,9 @@ public final class ModelFolder implements Closeable {
     }
 
     /**
-     * Opens a model; of a checkpoint every checksum is verified.
+     * Opens a model. For a checkpoint, verifies every checksum.
      *
-     * @throws NoSuchFileException when there is nothing at that path
+     * @throws NoSuchFileException if the path does not exist
      */
     public static ModelFolder open(Path path) throws IOException {
         return open(path, null);
@@ -104,8 +105,8 @@ public final class ModelFolder implements Closeable {
     }
 
     /**
-     * Opens a model for its configuration, tokenizer and prompt. Of a checkpoint only the manifest is read, so its weights must not be
-     * used.
+     * Opens a model for its configuration, tokenizer and prompt. For a checkpoint, only the manifest is read, so the
+     * weights must not be used.
      */
     public static ModelFolder describe(Path path) throws IOException {
         Path folder = path.toAbsolutePath().normalize();
@@ -120,7 +121,7 @@ public final class ModelFolder implements Closeable {
         return of(found, new CheckpointWeights(found.checkpoint()), placesAround(folder));
     }
 
-    /** Whether a path is a PEFT adapter, or a checkpoint or run of LoRA. */
+    /** Whether a path is a PEFT adapter, a LoRA checkpoint or a LoRA run. */
     public static boolean isAdapter(Path path) throws IOException {
         return PeftConfig.isIn(path)
                 || (!Files.isRegularFile(path.resolve("config.json")) && hasLora(CheckpointLocation.find(path)));
@@ -157,7 +158,7 @@ public final class ModelFolder implements Closeable {
         return found.checkpoint().manifest().facts().model().hasLora();
     }
 
-    /** What the adapter's folder lacks of tokenizer and generation settings is the base's. */
+    /** Opens a PEFT adapter. Its tokenizer and generation settings default to those of the base model. */
     private static ModelFolder ofPeft(Path folder, String name, Path otherBase) throws IOException {
         AdaptedModel model = AdaptedModel.ofPeft(folder, otherBase);
         Path base = model.base().folder();
@@ -205,7 +206,7 @@ public final class ModelFolder implements Closeable {
                 .toList();
     }
 
-    /** What users call it. */
+    /** The name shown to users. */
     public String name() {
         return name;
     }
@@ -218,9 +219,9 @@ public final class ModelFolder implements Closeable {
     }
 
     /**
-     * Checks that a tokenizer is the one that the model was trained with, as far as that is known.
+     * Checks that a tokenizer matches the one used in training, as far as that is recorded.
      *
-     * @throws IOException where it is another one
+     * @throws IOException if it does not match
      */
     public void checkTokenizer(Path tokenizer) throws IOException {
         try (Tokenizer words = Tokenizer.open(tokenizer)) {
@@ -240,7 +241,6 @@ public final class ModelFolder implements Closeable {
         }
     }
 
-    /** The weights themselves. */
     public WeightSource source() {
         return source;
     }
@@ -249,24 +249,27 @@ public final class ModelFolder implements Closeable {
         return spec;
     }
 
-    /** What a user should know, such as newer checkpoints that were passed over; a sentence each. */
+    /** Notes for the user, one sentence each, for example about newer checkpoints that were skipped. */
     public List<String> notes() {
         return List.copyOf(notes);
     }
 
-    /** Its folder where it is a Hugging Face model, and for a PEFT adapter the one with its generation settings; empty for a checkpoint. */
+    /**
+     * The folder of a Hugging Face model, or the folder with a PEFT adapter's generation settings. Empty for a
+     * checkpoint.
+     */
     public Optional<Path> huggingFace() {
         return Optional.ofNullable(huggingFace);
     }
 
-    /** The folder of the tokenizer that lies with the model. */
+    /** The folder of the tokenizer stored with the model, if any. */
     public Optional<Path> tokenizer() {
         return tokenizerPlaces.stream()
                 .filter(place -> TOKENIZER_FILES.stream().anyMatch(file -> Files.isRegularFile(place.resolve(file))))
                 .findFirst();
     }
 
-    /** Whether its file, or that of its base, stores every matrix in bf16. */
+    /** Whether the model's files, or those of an adapter's base, store every matrix in bf16. */
     boolean isBf16() {
         return PackedBase.baseOf(source) instanceof ModelImport model
                 && model.table().parameters().stream()

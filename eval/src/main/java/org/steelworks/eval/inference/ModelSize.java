@@ -13,14 +13,14 @@ import org.steelworks.gpu.vector.PagedCache;
 import org.steelworks.gpu.vector.WeightFormat;
 
 /**
- * The memory that a model takes once it is loaded.
+ * The memory needed by a loaded model.
  *
- * @param paged whether the CPU decoder computes it, which keeps its weights and KV cache on the heap
- * @param shared the part of the weights that other loaded models may have too
+ * @param paged whether the model runs on the CPU decoder, which keeps the weights and KV cache on the heap
+ * @param shared the part of the weights that may be shared with other loaded models
  */
 public record ModelSize(ModelSpec spec, long weightBytes, boolean paged, Shared shared, ModelDevice device) {
 
-    /** Weights that exist once for all loaded models with an equal value of this. */
+    /** Identifies shared weights. Loaded models with equal values share one copy. */
     public record Shared(String key, long bytes) {
         public static final Shared NONE = new Shared("", 0);
     }
@@ -34,7 +34,7 @@ public record ModelSize(ModelSpec spec, long weightBytes, boolean paged, Shared 
         long adapter = folder.source() instanceof AdaptedModel adapted ? PackedAdapter.bytes(adapted.adapter()) : 0;
         return new ModelSize(base.spec, base.weightBytes + adapter, true, new Shared(key, base.weightBytes), on);
     }
-    /** @param bf16 whether its file stores the weights in bf16 */
+    /** @param bf16 whether the model's files store the weights in bf16 */
     public static ModelSize of(ModelSpec spec, boolean bf16, ModelDevice on) {
         ParameterTable table = ParameterTable.of(spec);
         if (!on.usesCpuDecoder(spec)) {
@@ -44,7 +44,7 @@ public record ModelSize(ModelSpec spec, long weightBytes, boolean paged, Shared 
         return new ModelSize(spec, PackedWeights.bytes(table, format), true, Shared.NONE, on);
     }
 
-    /** Of the KV cache of one sequence. */
+    /** The size of one sequence's KV cache. */
     public long cacheBytes(int positions) {
         TrainSpec.Device kind = device.isGpu() ? TrainSpec.Device.CUDA : TrainSpec.Device.CPU;
         return paged
@@ -52,17 +52,17 @@ public record ModelSize(ModelSpec spec, long weightBytes, boolean paged, Shared 
                 : new DecodingPlan(spec, kind, device.precision()).cacheBytes(positions);
     }
 
-    /** What it needs of a GPU, with so many rows in a decoding step. */
+    /** The model's GPU memory needs at the given decoding batch size. */
     public InferenceFit onGpu(int rows) {
         return new InferenceFit(spec, device.precision(), rows);
     }
 
-    /** The memory that it takes on its device with KV caches of so many bytes. */
+    /** The model's total device memory, including {@code caches} bytes of KV caches. */
     public long bytes(int rows, long caches) {
         return device.isGpu() ? onGpu(rows).bytes(caches) : weightBytes + caches;
     }
 
-    /** What {@code memory} leaves for all its KV caches. */
+    /** The bytes of {@code memory} that remain for KV caches. */
     public long cacheRoom(int rows, long memory) {
         return device.isGpu() ? onGpu(rows).cacheRoom(memory) : memory - weightBytes;
     }

@@ -14,10 +14,10 @@ import org.steelworks.core.model.ParameterTable;
 import org.steelworks.gpu.vector.PackedWeights;
 
 /**
- * The packed weights of a model without an adapter. All loaded models that read the same files share them, whatever their adapters
- * are, and they are freed with the last of these. Safe for any thread.
+ * The packed weights of a base model. Loaded models that use the same files share them, regardless of their adapters.
+ * The weights are freed with the last such model. Thread-safe.
  *
- * @param digest of the weights as fp32
+ * @param digest the digest of the weights in fp32
  */
 record PackedBase(PackedWeights weights, Digest128 digest) {
     private static final Map<String, WeakReference<PackedBase>> LOADED = new HashMap<>();
@@ -27,7 +27,7 @@ record PackedBase(PackedWeights weights, Digest128 digest) {
         return source instanceof AdaptedModel adapted ? adapted.base() : source;
     }
 
-    /** Equal for sources that share their packed weights; empty for one that shares nothing. */
+    /** Returns a key that is equal for sources that share packed weights, or empty if the source cannot share them. */
     static String key(WeightSource source, boolean int8) throws IOException {
         return baseOf(source) instanceof ModelImport files ? files.identity() + int8 : "";
     }

@@ -20,21 +20,21 @@ import org.steelworks.gpu.generate.WritingListener;
 import org.steelworks.gpu.model.ComputeCancelled;
 
 /**
- * Lets any number of callers write with one model at once. What a text is does not depend on who else writes. Texts for
- * which there is no memory yet wait in a bounded queue, the first come first. Safe for any thread.
+ * Serves concurrent generation requests with one model. A sequence's output does not depend on the other requests.
+ * Requests that do not fit in memory yet wait in a bounded FIFO queue. Thread-safe.
  */
 public final class SharedGenerator implements AutoCloseable {
     /**
-     * Bounds.
+     * The generator's resource limits.
      *
-     * @param rows texts that are computed at once; with libtorch, the last bits of what is written depend on it
-     * @param waiting texts that may wait
-     * @param memory bytes of the texts being written
-     * @param remembered bytes of finished texts that are kept for prompts that begin like them
+     * @param rows the batch size. With libtorch, it affects the last bits of the results.
+     * @param waiting the maximum number of queued requests
+     * @param memory the bytes available for the KV caches of active sequences
+     * @param remembered the size of the prefix cache in bytes
      */
     public record Limits(int rows, int waiting, long memory, long remembered) {}
 
-    /** Runs something with the generator on the device, and waits for it. */
+    /** Runs an action with the generator on the device thread and waits for it to finish. */
     interface OnDevice {
         void run(String what, Consumer<BatchGenerator<?>> body);
     }
@@ -44,7 +44,7 @@ public final class SharedGenerator implements AutoCloseable {
     private record Wanted(
             int[] prompt, Generator.Request request, WritingListener listener, BooleanSupplier cancelled, long bytes) {}
 
-    /** Tells the queue when a text is finished. */
+    /** Forwards events to a request's listener and releases the request's memory reservation when it finishes. */
     private final class Followed implements WritingListener {
         private final Wanted wanted;
 
@@ -84,7 +84,7 @@ public final class SharedGenerator implements AutoCloseable {
     private long used;
     private boolean closed;
 
-    /** @param device runs on the model's device; {@code LanguageModel#share} makes one */
+    /** @param device runs actions on the model's device thread. {@code LanguageModel#share} provides it. */
     SharedGenerator(ModelSize size, Limits limits, OnDevice device) {
         this.size = size;
         this.limits = limits;
@@ -94,9 +94,9 @@ public final class SharedGenerator implements AutoCloseable {
     }
 
     /**
-     * Writes on from a prompt. The listener is called on the device's thread.
+     * Queues a generation request. The listener is called on the device thread.
      *
-     * @throws RejectedExecutionException when too many wait already, or it is closed
+     * @throws RejectedExecutionException if the queue is full or the generator is closed
      */
     public void begin(int[] prompt, Generator.Request request, WritingListener listener, BooleanSupplier cancelled) {
         long bytes = size.cacheBytes(BatchGenerator.capacity(size.spec(), prompt.length, request.maxNewTokens()));
@@ -112,7 +112,7 @@ public final class SharedGenerator implements AutoCloseable {
         }
     }
 
-    /** Whoever cannot take the news keeps nobody else from writing. */
+    /** Reports a failure. An exception from the listener is only logged, so that other requests continue. */
     private static void fail(Wanted wanted, RuntimeException cause) {
         try {
             wanted.listener.onFailure(cause);
@@ -143,7 +143,9 @@ public final class SharedGenerator implements AutoCloseable {
         }
     }
 
-    /** Ends all texts: after a failure that belongs to none of them, nobody may wait for what does not come. */
+    /**
+     * Fails all admitted sequences after an error that is not specific to one of them, so that no caller waits forever.
+     */
     private void giveUp(Collection<Wanted> notBegun, Throwable cause) {
         IllegalStateException told = new IllegalStateException("the model cannot generate now: " + cause, cause);
         notBegun.forEach(wanted -> new Followed(wanted).onFailure(told));
@@ -166,7 +168,7 @@ public final class SharedGenerator implements AutoCloseable {
         }
     }
 
-    /** Texts that begin with the next round; waits while there is nothing to do. Null when closed. */
+    /** Returns the requests to start in the next step, or null if closed. Blocks while there is no work. */
     private List<Wanted> next() {
         List<Wanted> gone = new ArrayList<>();
         List<Wanted> next = new ArrayList<>();
@@ -199,7 +201,7 @@ public final class SharedGenerator implements AutoCloseable {
         return next;
     }
 
-    /** Ends all texts; their listeners hear of it. */
+    /** Cancels all sequences and notifies their listeners. */
     @Override
     public void close() {
         List<Wanted> left;

@@ -13,13 +13,13 @@ import org.steelworks.gpu.generate.Sampling;
 import org.steelworks.text.chat.ChatMessage;
 import org.steelworks.text.tokens.Tokenizer;
 
-/** Writes text with a model. A function of the model, the prompt and the settings. Safe for any thread. */
+/** Generates text with a model. The output depends only on the model, the prompt and the settings. Thread-safe. */
 public record TextGenerator(LanguageModel model) {
     /**
-     * How to write.
+     * Generation settings.
      *
-     * @param maxNewTokens at most so many tokens
-     * @param stopIds tokens after which it ends
+     * @param maxNewTokens the maximum number of tokens to generate
+     * @param stopIds the tokens that end generation
      */
     public record Settings(int maxNewTokens, Sampling sampling, Set<Integer> stopIds) {
         public Settings {
@@ -28,12 +28,12 @@ public record TextGenerator(LanguageModel model) {
     }
 
     /**
-     * What was written.
+     * The result of a generation.
      *
-     * @param promptIds the prompt as the model read it
-     * @param ids new tokens, the stop token included
-     * @param text of the new tokens without special ones; empty where the model has no tokenizer
-     * @param end why it ended
+     * @param promptIds the tokenized prompt
+     * @param ids the generated tokens, including the stop token
+     * @param text the generated text without special tokens, or empty if the model has no tokenizer
+     * @param end the finish reason
      */
     public record Written(List<Integer> promptIds, List<Integer> ids, String text, Completion.End end) {
         public Written {
@@ -55,7 +55,8 @@ public record TextGenerator(LanguageModel model) {
         }
         stops.addAll(model.endTokens());
         if (model.isFineTuned() && model.hasTokenizer()) {
-            // its export names this token as an end, also for prompts that a client has formatted itself
+            // the exported model lists this token as an end token, so it also applies to prompts formatted by the
+            // client
             model.chat().end().ifPresent(stops::add);
         }
         return stops;
@@ -64,7 +65,7 @@ public record TextGenerator(LanguageModel model) {
     /**
      * Continues a text.
      *
-     * @param pieces hears the text while it is written, on another thread
+     * @param pieces receives the text incrementally, on another thread
      */
     public Written complete(String prompt, Settings settings, Consumer<String> pieces, BooleanSupplier cancelled)
             throws IOException {
@@ -82,15 +83,15 @@ public record TextGenerator(LanguageModel model) {
         return stops;
     }
 
-    /** The tokens that an answer to a conversation goes on from. */
+    /** Tokenizes a conversation as the prompt for the next answer. */
     public int[] prompt(List<ChatMessage> conversation) throws IOException {
         return model.chat().ids(conversation);
     }
 
     /**
-     * Answers a conversation, in the model's chat format.
+     * Answers a conversation, using the model's chat format.
      *
-     * @throws IOException where that is not known
+     * @throws IOException if the chat format is unknown
      */
     public Written answer(
             List<ChatMessage> conversation, Settings settings, Consumer<String> pieces, BooleanSupplier cancelled)

@@ -8,7 +8,7 @@ import org.steelworks.gpu.generate.Generator;
 import org.steelworks.text.chat.Reasoning;
 import org.steelworks.text.tokens.Tokenizer;
 
-/** Gives the text of an answer while it is written, without special tokens other than the tags of reasoning. */
+/** Streams the text of an answer during generation. Omits special tokens except the reasoning tags. */
 final class TextStream implements Generator.TokenListener {
     private static final List<String> TAGS = List.of(Reasoning.OPEN, Reasoning.CLOSE);
 
@@ -54,7 +54,7 @@ final class TextStream implements Generator.TokenListener {
         give(text.add(id));
     }
 
-    /** Gives what was held back. */
+    /** Emits any buffered text. */
     void end() {
         give(text.end());
     }

@@ -6,24 +6,25 @@ import java.util.List;
 import org.steelworks.text.tokens.Tokenizer;
 
 /**
- * Turns tokens into text as they come; the pieces together are the text of all tokens. What a token adds depends on those
- * before it (the first word of a text has no space in front), so the tokens of the last piece are decoded again with those
- * behind them. Holds back tokens that end inside a character.
+ * An incremental detokenizer. The concatenated pieces equal the text of all tokens.
+ *
+ * <p>A token's text depends on the preceding tokens. For example, the first word has no leading space. The tokens of
+ * the previous piece are therefore decoded again with the new ones. Tokens that end inside a character are buffered.
  */
 public final class TokenText {
     private static final char INCOMPLETE = '\uFFFD';
 
-    /** How a prompt of the plain format ends. The model generates the space after it. */
+    /** The end of a prompt in the plain format. The model generates the space after it. */
     private static final String PLAIN_OPENING = "Assistant:";
 
     private final Tokenizer tokenizer;
     private final boolean skipSpecial;
-    /** Tokens of the last piece, then those held back. */
+    /** The tokens of the last emitted piece, followed by the buffered tokens. */
     private final List<Integer> tokens = new ArrayList<>();
 
     private boolean dropsSpace;
     private int given;
-    /** Of the tokens of the last piece, without those before them. */
+    /** The tokens of the last emitted piece, decoded without their context. */
     private String givenText = "";
 
     /** @param skipSpecial leaves special tokens out */
@@ -32,7 +33,10 @@ public final class TokenText {
         this.skipSpecial = skipSpecial;
     }
 
-    /** For tokens that continue a text: the first keeps its space, which SentencePiece drops at the beginning of a text. */
+    /**
+     * Creates a detokenizer for a continuation. The first token keeps its leading space, which SentencePiece drops at
+     * the start of a text.
+     */
     public static TokenText continuing(Tokenizer tokenizer) {
         TokenText text = new TokenText(tokenizer, true);
         for (int id : tokenizer.encode("a")) {
@@ -42,7 +46,7 @@ public final class TokenText {
         return text;
     }
 
-    /** For the answer to a chat prompt. The space that the plain format has before an answer is not part of its text. */
+    /** Creates a detokenizer for a chat answer. It drops the space that precedes an answer in the plain format. */
     public static TokenText answering(Tokenizer tokenizer, int[] prompt) {
         if (!spacePrecedesAnswer(tokenizer, prompt)) {
             return new TokenText(tokenizer, true);
@@ -58,14 +62,14 @@ public final class TokenText {
         return tokenizer.decode(last, false).endsWith(PLAIN_OPENING);
     }
 
-    /** What the text grows by with a token; empty while a character is not complete. */
+    /** Adds a token and returns the new text, which is empty while a character is incomplete. */
     public String add(int id) {
         tokens.add(id);
         String text = text();
         return text.length() > givenText.length() && text.charAt(text.length() - 1) != INCOMPLETE ? release(text) : "";
     }
 
-    /** What was held back. */
+    /** Returns any buffered text. */
     public String end() {
         String text = text();
         return text.length() > givenText.length() ? release(text) : "";

@@ -27,7 +27,7 @@ import org.steelworks.gpu.model.SteelDecoder;
 import org.steelworks.gpu.objective.CausalLmLoss;
 import org.steelworks.gpu.tensor.FlatVectors;
 
-/** libtorch: for GPUs, bf16-mixed, Steel-LLM's variants and CPUs without FMA. */
+/** The libtorch backend, used for GPUs, bf16-mixed, Steel-LLM's variants and CPUs without FMA. */
 record TorchBackend(Digest128 digest, KernelLibrary library, SteelDecoder network, DeviceVectors views)
         implements Backend {
     static TorchBackend open(ParameterTable table, WeightSource source, ModelDevice on) throws IOException {

@@ -19,11 +19,11 @@ import org.steelworks.text.tokens.ChatTemplateText;
 import org.steelworks.text.tokens.Tokenizer;
 
 /**
- * How a model that was fine-tuned here is prompted. A run keeps this in {@code examples/prompt.json}, and an export in its
- * tokenizer's files and {@code generation_config.json}. Blocks on the disk.
+ * The prompt format of a model fine-tuned with Steelworks. A run stores it in {@code examples/prompt.json}. An export
+ * stores it in the tokenizer files and {@code generation_config.json}. Methods block on disk I/O.
  *
- * @param template the chat template of training, with its default system message
- * @param generation the starting model's generation settings; null where that model was pretrained here
+ * @param template the chat template used in training, with its default system message
+ * @param generation the starting model's generation settings, or null if that model was pretrained with Steelworks
  */
 public record TrainedPrompt(ChatTemplateText template, ObjectNode generation) {
     private static final String EXAMPLES = "examples";
@@ -31,10 +31,10 @@ public record TrainedPrompt(ChatTemplateText template, ObjectNode generation) {
     private static final String RECIPE = "recipe.resolved.yaml";
 
     /**
-     * That of a model; empty where it was not fine-tuned here.
+     * Reads a model's prompt format, or returns empty if the model was not fine-tuned with Steelworks.
      *
-     * @param given the tokenizer that the user names, or null. It leads to the run of a checkpoint that is stored elsewhere. It
-     *     replaces the chat template of a Hugging Face folder, but not that of a run
+     * @param given the tokenizer folder specified by the user, or null. It locates the run of a checkpoint that is
+     *     stored elsewhere. It overrides the chat template of a Hugging Face folder, but not that of a run.
      */
     public static Optional<TrainedPrompt> of(ModelFolder model, Path given) throws IOException {
         if (model.huggingFace().isPresent()) {
@@ -50,15 +50,16 @@ public record TrainedPrompt(ChatTemplateText template, ObjectNode generation) {
     }
 
     /**
-     * That of a run, read from the run's folder only. A run without {@code prompt.json} has no generation settings there.
+     * Reads a run's prompt format without accessing anything outside the run's folder. If the run has no
+     * {@code prompt.json}, the result has no generation settings.
      *
-     * @param tokenizer the run's copy
+     * @param tokenizer the run's copy of the tokenizer
      */
     public static Optional<TrainedPrompt> insideRun(Path tokenizer) throws IOException {
         return ofRun(tokenizer, false);
     }
 
-    /** @param tokenizer a run's copy, if there is a run around it */
+    /** @param tokenizer a tokenizer folder that may be inside a run's folder */
     private static Optional<TrainedPrompt> ofRun(Path tokenizer, boolean readStart) throws IOException {
         Path file = tokenizer.resolveSibling(EXAMPLES).resolve(FILE);
         if (!Files.isRegularFile(file)) {
@@ -74,7 +75,10 @@ public record TrainedPrompt(ChatTemplateText template, ObjectNode generation) {
         }
     }
 
-    /** Runs of earlier versions have no such file: their recipe names the template, and their rows name the starting model. */
+    /**
+     * Handles runs from earlier versions, which have no {@code prompt.json}. Their recipe names the template, and
+     * {@code rows.json} names the starting model.
+     */
     private static Optional<TrainedPrompt> ofEarlierRun(Path tokenizer, boolean readStart) throws IOException {
         Path recipe = tokenizer.resolveSibling(RECIPE);
         Path rows = tokenizer.resolveSibling(EXAMPLES).resolve("rows.json");
@@ -94,7 +98,7 @@ public record TrainedPrompt(ChatTemplateText template, ObjectNode generation) {
                 .map(template -> new TrainedPrompt(template, generation));
     }
 
-    /** Stores it in the folder of a run, which has a folder of examples. */
+    /** Writes {@code prompt.json} into the run's existing {@code examples} folder. */
     public void write(Path run) throws IOException {
         new AtomicPublish(new DirectoryStore(run))
                 .file(EXAMPLES, FILE, JSON.writerWithDefaultPrettyPrinter().writeValueAsBytes(this));
@@ -105,7 +109,7 @@ public record TrainedPrompt(ChatTemplateText template, ObjectNode generation) {
         return ChatPrompt.of(words, Optional.of(template)).end();
     }
 
-    /** What an export says of it, with the tokenizer in a folder. */
+    /** Returns the chat and generation settings for an export, using the tokenizer in the given folder. */
     public ModelUsage usage(Path tokenizer) throws IOException {
         try (Tokenizer words = Tokenizer.open(tokenizer)) {
             int end = end(words)

@@ -19,9 +19,9 @@ import org.steelworks.gpu.vector.PagedCache;
 import org.steelworks.gpu.vector.VectorModel;
 
 /**
- * The CPU decoder. It keeps an adapter apart from its base.
+ * The CPU decoder backend. It does not merge an adapter into its base weights.
  *
- * @param base held so that other models find it
+ * @param base a strong reference that keeps the base weights available for other models to share
  */
 record VectorBackend(PackedBase base, VectorModel model, Digest128 digest, Map<String, String> facts)
         implements Backend {

@@ -11,8 +11,8 @@ import org.steelworks.gpu.vector.PagedCache;
 import org.steelworks.gpu.vector.VectorModel;
 
 /**
- * Scores continuations with the CPU decoder. The first is read alone. The others then share what they have in common with it,
- * and their remaining tokens go into the same passes. Logits are computed only where a token is scored.
+ * Scores continuations with the CPU decoder. The first sequence is prefilled alone. The others reuse its KV cache for
+ * their common prefix, and their remaining tokens are batched. Logits are computed only at scored positions.
  */
 final class VectorLikelihoods {
     private static final int CHUNK = 128;
@@ -26,7 +26,7 @@ final class VectorLikelihoods {
         final int[] input;
         final PagedCache cache;
 
-        /** Leading positions whose logits are those of the first text. */
+        /** The length of the prefix shared with the first sequence, whose logits are reused. */
         final int shared;
 
         Likelihood score = Likelihood.CERTAIN;
@@ -87,14 +87,16 @@ final class VectorLikelihoods {
                 text.cache, Arrays.copyOfRange(text.input, from, Math.min(from + CHUNK, text.input.length)));
     }
 
-    /** The texts that need the logits at a position of the one that was read. */
+    /** Returns the sequences that need the logits at the given position of {@code read}. */
     private List<Text> scoredAt(Text read, int position) {
         return (position < read.shared ? texts.stream().filter(text -> position < text.shared) : Stream.of(read))
                 .filter(text -> position + 1 >= text.wanted.first())
                 .toList();
     }
 
-    /** Both lists have an element for each row of the last pass. Neighbouring rows share a product with the head. */
+    /**
+     * Updates the scores. Both lists have one element per row of the last pass. Adjacent rows share one LM head matmul.
+     */
     private void score(List<List<Text>> scored, List<Integer> positions) {
         int from = 0;
         for (int to = 0; to <= scored.size(); to++) {

@@ -1,2 +1,2 @@
-/** A trained model, ready to be asked. */
+/** Loads trained models for generation and scoring. */
 package org.steelworks.eval.inference;

@@ -17,12 +17,12 @@ import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.core.digest.CanonicalJson;
 
 /**
- * Samples that are done, one line each, kept until the results are published. The name says which weights and settings
- * they belong to, so that other evaluations into the same folder do not disturb them; a sample counts only if its prompt
- * is the same. Not thread-safe.
+ * A journal of completed samples, one per line, kept until the results are published. The file name identifies the
+ * weights and settings, so that several evaluations can share an output folder. A recorded sample is reused only if its
+ * prompt is unchanged. Not thread-safe.
  */
 public final class SampleJournal implements Closeable {
-    /** Folder of journals in the folder of results. */
+    /** The subfolder of the results folder that holds the journals. */
     public static final String FOLDER = ".journal";
 
     private static final ObjectNode NOT_KEPT = JsonNodeFactory.instance.objectNode();
@@ -40,15 +40,15 @@ public final class SampleJournal implements Closeable {
     }
 
     /**
-     * Opens the journal of one evaluation; a torn last line is cut.
+     * Opens the journal of one evaluation and removes an incomplete last line.
      *
-     * @param identity hexadecimal digest of all that decides on the numbers
+     * @param identity the hexadecimal digest of everything that affects the results
      */
     public static SampleJournal open(Path results, String identity) throws IOException {
         return open(results, identity, true);
     }
 
-    /** The same to add samples: it only knows which there were, not what they say, and so needs no memory for them. */
+    /** Opens a journal for appending. To save memory, it loads only the keys of the existing samples. */
     public static SampleJournal openToAdd(Path results, String identity) throws IOException {
         return open(results, identity, false);
     }
@@ -83,7 +83,7 @@ public final class SampleJournal implements Closeable {
         return done;
     }
 
-    /** The sample as it was recorded, if it was, with the same prompt. */
+    /** Returns the recorded sample if it exists and has the same prompt hash. */
     public Optional<ObjectNode> find(String task, long sample, String promptHash) {
         ObjectNode found = done.get(new Key(task, sample));
         return found != null && found.path("prompt_hash").asText().equals(promptHash)
@@ -91,7 +91,7 @@ public final class SampleJournal implements Closeable {
                 : Optional.empty();
     }
 
-    /** Whether the sample was there when this was opened, whatever its prompt. */
+    /** Whether the journal contained the sample when it was opened, regardless of the prompt. */
     public boolean had(String task, long sample) {
         return done.containsKey(new Key(task, sample));
     }
@@ -103,12 +103,12 @@ public final class SampleJournal implements Closeable {
         lines.append(entry);
     }
 
-    /** Samples found when it was opened. */
+    /** The number of samples in the journal when it was opened. */
     public long found() {
         return done.size();
     }
 
-    /** Removes the journal: its samples are published. */
+    /** Deletes the journal. Call this after its samples are published. */
     public void remove() throws IOException {
         lines.close();
         Files.deleteIfExists(file);

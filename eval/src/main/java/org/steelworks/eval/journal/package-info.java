@@ -1,2 +1,2 @@
-/** What is done of an evaluation, so that a stopped one goes on. */
+/** Records completed samples so that a stopped evaluation can resume. */
 package org.steelworks.eval.journal;

@@ -13,7 +13,7 @@ import org.steelworks.core.io.Disk;
 import org.steelworks.eval.source.InvalidTaskData;
 
 /**
- * The files of one evaluation: they lie side by side and have its time in their names.
+ * The files of one evaluation. They share a folder and have the same timestamp in their names.
  *
  * @param results the file with the scores
  */
@@ -22,10 +22,10 @@ public record ResultFiles(Path results) {
     private static final String ENDING = ".json";
 
     /**
-     * The newest evaluation in a folder.
+     * Finds the newest evaluation in a folder.
      *
-     * @param folder that holds a model's results, or the one folder that does; or a file of results
-     * @throws IOException where there are none, or those of several models
+     * @param folder a results file, a model's results folder, or the parent of exactly one such folder
+     * @throws IOException if there are no results, or results of several models
      */
     public static ResultFiles newest(Path folder) throws IOException {
         Path path = folder.toAbsolutePath().normalize();
@@ -40,7 +40,7 @@ public record ResultFiles(Path results) {
         if (found.isEmpty()) {
             found = inTheOneModel(path);
         }
-        // their names are their times
+        // file names sort by timestamp
         return found.stream()
                 .max(Comparator.naturalOrder())
                 .map(ResultFiles::new)
@@ -71,12 +71,12 @@ public record ResultFiles(Path results) {
         return name.startsWith(RESULTS) && name.endsWith(ENDING);
     }
 
-    /** Name of the file of results, which has the time of the evaluation. */
+    /** The name of the results file, which contains the evaluation's timestamp. */
     public String name() {
         return results.getFileName().toString();
     }
 
-    /** What the file of results says. */
+    /** Parses the results file. */
     public JsonNode read() throws IOException {
         try {
             return CanonicalJson.read(Files.readString(results), results.toString());

@@ -12,13 +12,13 @@ import org.steelworks.eval.score.TaskScore;
 /**
  * The content of a results file, with lm-eval's keys.
  *
- * @param model name of the model, as the user gave it
- * @param arguments that decide on the numbers
- * @param beganMillis when the evaluation began, since 1970
- * @param seconds that it took
+ * @param model the model's name, as given by the user
+ * @param arguments the arguments that affect the results
+ * @param beganMillis the start time in epoch milliseconds
+ * @param seconds the duration of the evaluation
  */
 public record ResultsJson(String model, Map<String, String> arguments, long beganMillis, double seconds) {
-    /** Of prompts and metrics; raised when a change of ours changes scores. */
+    /** The version of the prompts and metrics. Increase it whenever a code change affects scores. */
     private static final double VERSION = 1.0;
 
     private static final String FILTER = ",none";
@@ -28,9 +28,9 @@ public record ResultsJson(String model, Map<String, String> arguments, long bega
     }
 
     /**
-     * The file's object.
+     * Builds the file's root object.
      *
-     * @param settings per task
+     * @param settings the settings of each task
      */
     public ObjectNode of(List<TaskScore> tasks, List<TaskScore.Group> groups, Map<String, ObjectNode> settings) {
         ObjectNode root = JsonNodeFactory.instance.objectNode();
@@ -76,7 +76,7 @@ public record ResultsJson(String model, Map<String, String> arguments, long bega
         for (TaskScore.Group group : groups) {
             versions.put(group.name(), group.version());
             ObjectNode directions = better.putObject(group.name());
-            // a group of groups has neither in lm-eval
+            // lm-eval writes neither n-shot nor metric directions for a group of groups
             tasks.stream()
                     .filter(task -> group.members().contains(task.name()))
                     .findFirst()

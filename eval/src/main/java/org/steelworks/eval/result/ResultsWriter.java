@@ -13,10 +13,7 @@ import org.steelworks.checkpoint.store.AtomicPublish;
 import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.checkpoint.store.Store;
 
-/**
- * Writes {@code OUT/MODEL/results_TIME.json} and {@code samples_TASK_TIME.jsonl}; a file appears complete or not at all.
- * Not thread-safe.
- */
+/** Writes {@code OUT/MODEL/results_TIME.json} and {@code samples_TASK_TIME.jsonl}, each atomically. Not thread-safe. */
 public final class ResultsWriter {
     private static final DateTimeFormatter STAMP =
             DateTimeFormatter.ofPattern("yyyy-MM-dd'T'HH-mm-ss.SSSSSS", Locale.ROOT);
@@ -33,7 +30,7 @@ public final class ResultsWriter {
         this.stamp = stamp;
     }
 
-    /** A writer whose files all carry the present time. */
+    /** Creates a writer whose file names all contain the current time. */
     public static ResultsWriter of(Path out, String model, Clock clock) throws IOException {
         ResultsWriter writer = new ResultsWriter(
                 out, sanitised(model), LocalDateTime.now(clock).format(STAMP));
@@ -41,7 +38,7 @@ public final class ResultsWriter {
         return writer;
     }
 
-    /** A writer beside the files that are in a model's folder already. */
+    /** Creates a writer for a model's existing results folder. */
     public static ResultsWriter into(Path folder, Clock clock) {
         Path path = folder.toAbsolutePath().normalize();
         return new ResultsWriter(
@@ -50,7 +47,7 @@ public final class ResultsWriter {
                 LocalDateTime.now(clock).format(STAMP));
     }
 
-    /** A model's name as lm-eval makes it a folder's name. */
+    /** Converts a model name to a folder name as lm-eval does. */
     static String sanitised(String model) {
         return model.replaceAll("[\"<>:/|\\\\?*\\[\\]]+", "__");
     }
@@ -62,7 +59,7 @@ public final class ResultsWriter {
         return write("samples_" + task + "_" + stamp + ".jsonl", text.toString());
     }
 
-    /** Writes answers that are scored elsewhere. */
+    /** Writes a submission file with answers for external scoring. */
     public Path handIn(String exam, ObjectNode answers) throws IOException {
         return write("submission_" + exam + "_" + stamp + ".json", answers.toPrettyString() + "\n");
     }

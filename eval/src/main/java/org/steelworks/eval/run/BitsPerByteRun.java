@@ -35,10 +35,10 @@ final class BitsPerByteRun implements LikelihoodRun {
     private final List<Window> windows = new ArrayList<>();
 
     /**
-     * The tokens from {@code from} to {@code to} of a document are scored.
+     * A window that scores a document's tokens from {@code from} to {@code to}.
      *
-     * @param ids the prefix token, then the whole document
-     * @param bytes of the whole document in its last window, otherwise 0
+     * @param ids the prefix token followed by the whole document
+     * @param bytes the document's size if this is its last window, otherwise 0
      */
     private record Window(int document, int[] ids, int from, int to, long bytes) {}
 
@@ -77,7 +77,7 @@ final class BitsPerByteRun implements LikelihoodRun {
         return windows.size();
     }
 
-    /** A last window that is not full is filled up with earlier tokens. */
+    /** Returns a window's tokens. A short last window is extended with earlier tokens as context. */
     private Continuation text(Window window) {
         int start = Math.max(0, window.to - model.spec().maxPositions() - 1);
         return new Continuation(Arrays.copyOfRange(window.ids, start, window.to), window.from - start);

@@ -16,7 +16,10 @@ import org.steelworks.eval.task.Style;
 import org.steelworks.eval.task.answer.ChoiceItem;
 import org.steelworks.eval.task.answer.Found;
 
-/** One subject of an exam that is taken in a chat: a rule finds the letter in what the model wrote. */
+/**
+ * Evaluates one subject of a multiple-choice benchmark in chat mode. The answer letter is extracted from the generated
+ * text.
+ */
 final class ChatExamRun implements TaskRun {
     private record Sample(ChoiceItem item, WrittenAnswer.Question question) {}
 
@@ -34,7 +37,7 @@ final class ChatExamRun implements TaskRun {
         this.samples = samples;
     }
 
-    /** Reads a subject and makes all its prompts. */
+    /** Reads a subject and builds all its prompts. */
     static ChatExamRun open(
             ExamFolder folder, String subject, LanguageModel model, EvalSpec spec, PromptMappers mappers)
             throws IOException {
@@ -90,7 +93,7 @@ final class ChatExamRun implements TaskRun {
         });
     }
 
-    /** @param line with an answer to the item; it is given the verdict */
+    /** Grades the answer in {@code line} and adds the verdict to that line. */
     static void judge(ObjectNode line, ChoiceItem item, ChoiceExam exam, boolean reasoned) {
         Found found = exam.answer(WrittenAnswer.answer(line), item, reasoned);
         WrittenAnswer.verdict(

@@ -9,9 +9,9 @@ import org.steelworks.eval.inference.GenerationQueue;
 import org.steelworks.eval.score.TaskScore;
 
 /**
- * A benchmark without subjects, whose problems the model answers in a chat.
+ * Evaluates a benchmark without subjects in chat mode.
  *
- * @param available problems in the data set, which may be more than the samples
+ * @param available the number of problems in the data set, which may exceed the number evaluated
  */
 record ChatProblemRun(
         String name, WrittenAnswer answers, int fewShot, long available, List<Problem> problems, Grader grader)

@@ -95,7 +95,7 @@ final class ClozeRun implements LikelihoodRun {
         return questions.size();
     }
 
-    /** It covers the options and the answer, so that a corrected file is scored again. */
+    /** The hash covers the options and the answer, so that a corrected file is scored again. */
     @Override
     public String promptHash(long sample) {
         ArrayNode all = JsonNodeFactory.instance

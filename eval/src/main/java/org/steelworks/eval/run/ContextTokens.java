@@ -8,12 +8,12 @@ import org.steelworks.text.PythonText;
 import org.steelworks.text.tokens.Tokenizer;
 
 /**
- * A context and what may follow it, as lm-eval makes tokens of them: white space at the end of the context belongs to what follows,
- * both are encoded together, and what lies behind the length of the context alone is the continuation.
+ * A context and its candidate continuations, tokenized as in lm-eval. Trailing whitespace of the context moves to the
+ * continuation. Both are encoded together, and the tokens beyond the context's own token count form the continuation.
  */
 record ContextTokens(int[] context, List<int[]> continuations) {
 
-    /** @throws IOException where the tokenizer leaves nothing for a continuation */
+    /** @throws IOException if a continuation has no tokens of its own */
     static ContextTokens of(String text, List<String> continuations, Tokenizer words) throws IOException {
         String context = PythonText.stripTrailing(text);
         int[] ids = words.encodePrompt(context);

@@ -1,17 +1,17 @@
 package org.steelworks.eval.run;
 
-/** Told of progress after every sample, on the evaluating thread; must return soon. */
+/** Receives progress after every sample, on the evaluating thread. Implementations must return quickly. */
 @FunctionalInterface
 public interface EvalListener {
-    /** Tells nobody. */
+    /** Ignores progress. */
     EvalListener NONE = (task, done, total) -> {};
 
     /**
-     * A sample is done.
+     * Called when a sample is complete.
      *
-     * @param task or subject in work
-     * @param done samples of all tasks, those of a stopped evaluation included
-     * @param total of all tasks
+     * @param task the current task or subject
+     * @param done the completed samples of all tasks, including those from before a resume
+     * @param total the number of samples of all tasks
      */
     void progress(String task, long done, long total);
 }

@@ -45,11 +45,15 @@ import org.steelworks.eval.task.LetterTask;
 import org.steelworks.eval.task.reward.ExampleReward;
 
 /**
- * An evaluation. All data are read and checked before the first sample; every sample is journalled, so an evaluation that
- * was stopped at any moment goes on where it was, to the same scores. One evaluation at a time per folder of results.
+ * Runs an evaluation. All data is read and validated before the first sample. Every sample is journaled, so a stopped
+ * evaluation resumes where it stopped and produces the same scores. Run only one evaluation at a time per results
+ * folder.
  */
 public final class EvalRun {
-    /** With libtorch on a CPU, more rows would change the bits, and so the answers of stored evaluations. */
+    /**
+     * With libtorch on a CPU, a larger batch would change the last bits, so answers would differ from stored
+     * evaluations.
+     */
     private static final int TORCH_CPU_ROWS = 1;
 
     private final EvalSpec spec;
@@ -66,25 +70,25 @@ public final class EvalRun {
         this.clock = clock;
     }
 
-    /** Evaluates on the caller's thread, to the end. */
+    /** Runs an evaluation to completion on the calling thread. */
     public static ScoreReport run(EvalSpec spec, EvalListener listener) throws IOException {
         return run(spec, listener, () -> false);
     }
 
     /**
-     * Evaluates on the caller's thread.
+     * Runs a cancellable evaluation on the calling thread.
      *
-     * @param cancelled asked between samples and tokens; true stops
-     * @throws EvalStopped where it was stopped
-     * @throws IOException where model or data cannot be used; the message says which and why
+     * @param cancelled polled between samples and tokens
+     * @throws EvalStopped if it was cancelled
+     * @throws IOException if the model or data is unusable. The message gives the cause.
      */
     public static ScoreReport run(EvalSpec spec, EvalListener listener, BooleanSupplier cancelled) throws IOException {
         return run(spec, listener, cancelled, Clock.system(ZoneId.systemDefault()));
     }
 
     /**
-     * Loads model and data, and lets another compute single samples and keep them. {@link #finish} with the same settings and
-     * folder takes them over and writes the results.
+     * Loads the model and data, and lets {@code work} compute and journal individual samples. Call {@link #finish}
+     * afterwards with the same settings and folder to write the results.
      */
     public static void open(EvalSpec spec, OpenEvaluation.Work work) throws IOException {
         EvalRun run = of(spec, (task, done, total) -> {}, () -> false, Clock.system(ZoneId.systemDefault()));
@@ -97,10 +101,10 @@ public final class EvalRun {
     }
 
     /**
-     * Writes the results of an evaluation whose samples are in its journal; those that are not are computed. This
-     * uses the CPU, because the control node that does it may have no GPU.
+     * Writes the results from an evaluation's journal and computes any missing samples. Runs on the CPU, because the
+     * control node that calls it may have no GPU.
      *
-     * @param beganMillis when it began, since 1970
+     * @param beganMillis the evaluation's start time in epoch milliseconds
      */
     public static ScoreReport finish(EvalSpec spec, long beganMillis) throws IOException {
         return of(spec, (task, done, total) -> {}, () -> false, Clock.system(ZoneId.systemDefault()))
@@ -141,7 +145,7 @@ public final class EvalRun {
         });
     }
 
-    /** What is done while model and data are there. */
+    /** An action that runs while the model and data are loaded. */
     private interface Work<T> {
         T with(LanguageModel model, List<TaskRun> runs) throws IOException;
     }
@@ -170,7 +174,7 @@ public final class EvalRun {
         List<TaskRun> open(LanguageModel model) throws IOException;
     }
 
-    /** Reads what needs no model, so that errors in the data show before it is loaded. */
+    /** Reads the data that needs no model, so that data errors are reported before the model is loaded. */
     private Opener read(EvalTask task, PromptMappers mappers) throws IOException {
         Path data = spec.data(task);
         return switch (task) {
@@ -205,7 +209,10 @@ public final class EvalRun {
         };
     }
 
-    /** A task that takes any files would otherwise read those of the other tasks. */
+    /**
+     * Returns the data path of a task that accepts arbitrary files. Next to benchmarks, it needs its own folder, or it
+     * would read their files too.
+     */
     private Path ownFiles(EvalTask task) throws NoSuchFileException {
         Path data = spec.data(task);
         if (data.equals(spec.data()) && !spec.tasks().stream().allMatch(EvalTask::readsOwnFiles)) {
@@ -227,7 +234,7 @@ public final class EvalRun {
         return runs;
     }
 
-    /** What the numbers of a sample depend on besides its prompt. */
+    /** Hashes everything that a sample's result depends on, except its prompt. */
     private String identity(LanguageModel model) throws IOException {
         String all = String.join(
                 "\n",
@@ -236,7 +243,7 @@ public final class EvalRun {
                 model.hasTokenizer() ? model.tokenizer().digest() : "",
                 spec.device().identity(model.spec()));
         if (model.hasTokenizer() && model.tokenizer().promptStart().length > 0) {
-            // the digest leaves it out
+            // the tokenizer's digest does not cover these tokens
             all += Arrays.toString(model.tokenizer().promptStart());
         }
         if (spec.asking().thinking() != Thinking.AUTO) {

@@ -10,20 +10,20 @@ import org.steelworks.eval.task.Style;
 import org.steelworks.eval.task.reward.ExactMatch;
 
 /**
- * What to evaluate, and how.
+ * The settings of an evaluation.
  *
- * @param model Hugging Face folder, checkpoint or run's folder
- * @param tokenizer folder of the tokenizer, or null for the one that lies with the model
- * @param tasks in order
- * @param data folder of the data: a task's lie in its sub-folder of the task's name, or in the folder itself
- * @param out folder for the results
- * @param limit samples of each task or subject, from the first on; {@link #ALL} takes all
- * @param fewShot worked examples in a prompt
- * @param promptMappers names of cleaning operators that rewrite a prompt before it becomes tokens, as they rewrote the
- *     text that the model was trained on; with their default parameters, in order; or null for those that the data name
- * @param device what it computes on
- * @param asking how exams are asked
- * @param base replaces the base model of an adapter, or null
+ * @param model a Hugging Face folder, a checkpoint or a run's folder
+ * @param tokenizer the tokenizer's folder, or null to use the tokenizer stored with the model
+ * @param tasks the tasks, in evaluation order
+ * @param data the data folder. Each task reads the subfolder with its name, or else the folder itself.
+ * @param out the results folder
+ * @param limit the number of samples to take from the start of each task or subject, or {@link #ALL}
+ * @param fewShot the number of few-shot examples per prompt
+ * @param promptMappers the preprocessing operators to apply to each prompt before tokenization, so that prompts match
+ *     the training text. They run in order with default parameters. Null selects the operators listed with the data.
+ * @param device the device to run on
+ * @param asking the prompting options
+ * @param base a replacement for an adapter's base model, or null
  */
 public record EvalSpec(
         Path model,
@@ -63,7 +63,7 @@ public record EvalSpec(
         }
     }
 
-    /** With the base model that an adapter names. */
+    /** Creates a spec without a base model override. */
     public EvalSpec(
             Path model,
             Path tokenizer,
@@ -78,7 +78,10 @@ public record EvalSpec(
         this(model, tokenizer, tasks, data, out, limit, fewShot, promptMappers, device, asking, null);
     }
 
-    /** All samples, no examples, prompts as the data want them, one thread of the processor, the model's own tokenizer. */
+    /**
+     * Creates a default spec: all samples, zero-shot, the data's prompt mappers, one CPU thread and the model's
+     * tokenizer.
+     */
     public static EvalSpec of(Path model, List<EvalTask> tasks, Path data, Path out) {
         return new EvalSpec(model, null, tasks, data, out, ALL, 0, null, ModelDevice.cpu(1), PromptOptions.USUAL);
     }

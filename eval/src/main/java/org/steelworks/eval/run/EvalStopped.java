@@ -1,6 +1,6 @@
 package org.steelworks.eval.run;
 
-/** An evaluation was stopped on request; what is done is in its journal. */
+/** Thrown when an evaluation is stopped on request. Its completed samples are in the journal. */
 public final class EvalStopped extends RuntimeException {
     EvalStopped(long done, long total) {
         super("the evaluation was stopped after " + done + " of " + total

@@ -11,18 +11,21 @@ import org.steelworks.eval.task.LetterTask;
 import org.steelworks.eval.task.Style;
 
 /**
- * Scores over several subjects. In the original that is the mean of the subjects' accuracies, whatever their sizes, or the share of
- * right questions where the exam counts those; in lm-eval always that share.
+ * Aggregates scores over subjects. Steel-LLM's style uses the unweighted mean of the subjects' accuracies, unless the
+ * benchmark weights them by question count. The lm-eval style always weights by question count.
  */
 final class ExamGroups {
     private static final String ACCURACY = "acc";
     private static final String ERROR = "_stderr";
-    /** Of the means of the original. */
+    /** The version reported for groups in Steel-LLM's style. */
     private static final String VERSION = "1.0";
 
     private ExamGroups() {}
 
-    /** The whole of each exam, then its categories; categories may overlap. Subjects without a score count nowhere. */
+    /**
+     * Returns each benchmark's overall group, followed by its categories, which may overlap. Subjects without a score
+     * are ignored.
+     */
     static List<TaskScore.Group> of(Map<TaskScore, ExamPart> scores) {
         Map<String, Map<String, TaskScore>> subjects = new LinkedHashMap<>();
         Map<String, ExamPart> exams = new LinkedHashMap<>();
@@ -67,7 +70,7 @@ final class ExamGroups {
         return groups;
     }
 
-    /** lm-eval has categories for MMLU alone, and its whole is made of them. */
+    /** Builds lm-eval's groups. Only MMLU has categories there, and they are the members of its overall group. */
     private static List<TaskScore.Group> harness(ExamPart part, Map<String, TaskScore> subjects) {
         ChoiceExam exam = part.exam();
         String version = LetterTask.of(exam, part.style()).orElseThrow().groupVersion();
@@ -120,7 +123,7 @@ final class ExamGroups {
         return members;
     }
 
-    /** Empty where no subject is missing, or none is the exam's own. */
+    /** Returns "N of M subjects", or empty if all or none of the benchmark's standard subjects are present. */
     private static String coverage(List<String> all, Map<String, TaskScore> there) {
         long known = all.stream().filter(there::containsKey).count();
         return known == 0 || known == all.size() ? "" : known + " of " + all.size() + " subjects";
@@ -146,7 +149,7 @@ final class ExamGroups {
         return metrics;
     }
 
-    /** Errors are pooled: those of the subjects' samples around their own means. */
+    /** Computes lm-eval's group metrics. The standard error uses the pooled within-subject variance. */
     private static Map<String, Double> harness(Collection<TaskScore> scores) {
         Map<String, Double> metrics = new LinkedHashMap<>();
         long samples = samples(scores);

@@ -4,11 +4,11 @@ import org.steelworks.eval.task.ChoiceExam;
 import org.steelworks.eval.task.Style;
 
 /**
- * What a task is a part of.
+ * Identifies a task as one subject of a benchmark.
  *
- * @param style in which it is asked
- * @param group name of the whole in results
- * @param split part of the exam's data that is asked
- * @param subject as the exam's files name it
+ * @param style the prompt style
+ * @param group the name of the benchmark's overall group in the results
+ * @param split the evaluated split
+ * @param subject the subject's name in the benchmark's files
  */
 record ExamPart(ChoiceExam exam, Style style, String group, String split, String subject) {}

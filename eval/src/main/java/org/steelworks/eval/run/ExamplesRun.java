@@ -25,15 +25,15 @@ import org.steelworks.eval.task.reward.ExactMatch;
 import org.steelworks.eval.task.reward.ExampleReward;
 import org.steelworks.text.chat.ChatMessage;
 
-/** The user's own examples: the model writes the last answer of each, and a reward scores it. */
+/** Evaluates user-supplied examples. The model generates the last answer of each, and a reward function scores it. */
 final class ExamplesRun implements TaskRun {
     private static final String ACCURACY = "acc";
     private static final String REWARD = "reward";
 
-    /** The most tokens of an answer that a reward reads. */
+    /** The maximum answer length for rewards other than exact match. */
     private static final int TOKENS = 2048;
 
-    /** An exact match cannot be much longer than its reference: twice its tokens, and these. */
+    /** For exact match, an answer is limited to twice the reference's tokens plus this margin. */
     private static final int SPARE_TOKENS = 32;
 
     private final OwnExamples data;
@@ -41,7 +41,7 @@ final class ExamplesRun implements TaskRun {
     private final ExampleReward reward;
     private final List<WrittenAnswer.Question> prompts = new ArrayList<>();
 
-    /** @throws IOException also if the model cannot read a prompt */
+    /** @throws IOException also if a prompt is invalid or too long for the model */
     ExamplesRun(OwnExamples data, LanguageModel model, ExampleReward reward, PromptMappers mappers) throws IOException {
         this.data = data;
         this.model = model;
@@ -77,7 +77,7 @@ final class ExamplesRun implements TaskRun {
         return prompts.size();
     }
 
-    /** It covers the row and the reward, because a journalled sample has its verdict. */
+    /** The hash covers the row and the reward, because a journaled sample includes its verdict. */
     @Override
     public String promptHash(long sample) {
         OwnExamples.Question question = data.questions().get((int) sample);

@@ -11,7 +11,7 @@ import org.steelworks.eval.inference.LanguageModel;
 import org.steelworks.eval.source.Gsm8kFile;
 import org.steelworks.eval.task.answer.NumberAnswer;
 
-/** Word problems of GSM8K, answered in a chat: the last number of the answer counts. */
+/** Evaluates GSM8K word problems in chat mode. The last number in the response is the answer. */
 final class Gsm8kRun {
     static final String NAME = "gsm8k_chat";
     private static final int TOKENS = 6096;
@@ -49,7 +49,7 @@ final class Gsm8kRun {
         return "Question: " + question + "\nLet's think step by step";
     }
 
-    /** @param line with problem and answer; it is given the verdict */
+    /** Grades the answer in {@code line} and adds the verdict to that line. */
     static void judge(ObjectNode line) {
         String response = WrittenAnswer.answer(line);
         String last = NumberAnswer.last(response).orElse("");

@@ -16,7 +16,7 @@ import org.steelworks.eval.task.CodeProblem;
 import org.steelworks.eval.task.answer.CodeAnswer;
 import org.steelworks.eval.task.answer.Found;
 
-/** Functions of HumanEval, written in a chat: right is what passes its test, with one try each. */
+/** Evaluates HumanEval in chat mode as pass@1: a generated function is correct if it passes its test. */
 final class HumanEvalRun {
     static final String NAME = "humaneval_chat";
     private static final int TOKENS = 1024;
@@ -24,9 +24,9 @@ final class HumanEvalRun {
     private HumanEvalRun() {}
 
     /**
-     * Reads the problems and makes all prompts.
+     * Reads the problems and builds all prompts.
      *
-     * @throws IOException also where programs cannot be run here, or the set's own solutions do not pass
+     * @throws IOException also if the sandbox is unavailable or the reference solutions fail
      */
     static TaskRun open(Path data, LanguageModel model, EvalSpec spec, PromptMappers mappers, PassedOver skipped)
             throws IOException {
@@ -51,7 +51,7 @@ final class HumanEvalRun {
         return new ChatProblemRun(NAME, answers, 0, all.size(), samples, line -> judge(List.of(line), sandbox));
     }
 
-    /** Where right programs fail, what a model writes would fail for the same reason. */
+    /** Checks that the reference solutions pass. Otherwise, generated programs would fail for the same reason. */
     private static void requireSolutions(List<CodeProblem> problems, PythonSandbox sandbox) throws IOException {
         List<Verdict> verdicts = sandbox.run(problems.stream()
                 .map(problem -> problem.program(problem.solution()))
@@ -71,9 +71,9 @@ final class HumanEvalRun {
     }
 
     /**
-     * Runs what was answered, a few programs at a time.
+     * Runs the generated programs, a few at a time.
      *
-     * @param lines with problem and answer; they are given the verdicts
+     * @param lines samples with a problem and an answer. The verdicts are added to them.
      */
     static void judge(List<ObjectNode> lines, PythonSandbox sandbox) throws IOException {
         List<Found> found = new ArrayList<>();

@@ -20,7 +20,10 @@ import org.steelworks.eval.task.LetterTask;
 import org.steelworks.eval.task.Style;
 import org.steelworks.eval.task.answer.ChoiceItem;
 
-/** One subject of an exam that is asked by letters: the one that is most likely behind the question is the answer. */
+/**
+ * Evaluates one subject of a multiple-choice benchmark by likelihood. The most likely letter after the prompt is the
+ * answer.
+ */
 final class LetterExamRun implements LikelihoodRun {
     private final LetterTask task;
     private final ExamPart part;
@@ -53,7 +56,7 @@ final class LetterExamRun implements LikelihoodRun {
     /**
      * Prepares a subject.
      *
-     * @throws IOException also where the model cannot read a question, however much is left out
+     * @throws IOException also if a prompt exceeds the context length even when fully truncated
      */
     static LetterExamRun open(
             LetterTask task, ExamFolder exam, String subject, LanguageModel model, long limit, PromptMappers mappers)
@@ -89,7 +92,7 @@ final class LetterExamRun implements LikelihoodRun {
         return Sha256.of(asked(sample).text());
     }
 
-    /** Prompts are made when their turn comes, one at a time. */
+    /** Builds prompts lazily and caches only the latest one. */
     private LetterPrompts.Asked asked(long sample) throws IOException {
         if (sample != prepared) {
             asked = prompts.of(questions.get((int) sample));
@@ -165,7 +168,7 @@ final class LetterExamRun implements LikelihoodRun {
                 subject.examples().size());
     }
 
-    /** How tables call it: each program has its own way. */
+    /** The display name in tables, following the convention of Steel-LLM or lm-eval. */
     private String alias() {
         if (task.style() == Style.ORIGINAL) {
             return "- " + part.subject();

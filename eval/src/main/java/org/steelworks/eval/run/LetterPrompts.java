@@ -13,21 +13,21 @@ import org.steelworks.eval.task.answer.ChoiceItem;
 import org.steelworks.text.tokens.Tokenizer;
 
 /**
- * Questions of one subject as the model reads them. Where one is too long, whole examples are left out first, then the beginning
- * of the question, and last the ends of its longest options.
+ * Builds the tokenized prompts of one subject. If a prompt is too long, it first drops few-shot examples, then the
+ * start of the question, and finally the ends of the longest options.
  */
 final class LetterPrompts {
     /**
-     * A question.
+     * A tokenized prompt.
      *
-     * @param text as the model reads it
-     * @param choices tokens of each letter behind it
-     * @param fitted what was left out before it, because the model reads no more
-     * @param cut what the question lacks for that reason
+     * @param text the prompt text after the prompt mappers
+     * @param choices the tokens of each answer letter
+     * @param fitted records the examples and header dropped to fit the context length
+     * @param cut the characters truncated to fit the context length
      */
     record Asked(String text, int[] ids, List<int[]> choices, ChoicePrompt.Fitted fitted, Cut cut) {}
 
-    /** Characters that are missing: at the question's beginning, and at the end of the longest option. */
+    /** The number of characters removed from the start of the question and from the end of the longest option. */
     record Cut(int question, int option) {
         static final Cut NONE = new Cut(0, 0);
     }
@@ -42,7 +42,7 @@ final class LetterPrompts {
     private final ChoicePrompt prompt;
     private List<int[]> letters = List.of();
 
-    /** @param subject its name in the exam's language */
+    /** @param subject the subject's name in the benchmark's language */
     LetterPrompts(
             LanguageModel model, LetterTask task, String subject, List<ChoiceItem> examples, PromptMappers mappers)
             throws IOException {
@@ -52,14 +52,14 @@ final class LetterPrompts {
         this.task = task;
         this.mappers = mappers;
         this.answers = ChoiceItem.LETTERS.stream().map(task::answer).toList();
-        // of an answer of several tokens the model reads all but the last
+        // all tokens of an answer except the last also take up context
         this.longest = model.spec().maxPositions() - words.encode(answers.get(0)).length + 1;
         int frame = task.inChat() ? ids("").length : words.promptStart().length;
         this.prompt = new ChoicePrompt(
                 task, subject, examples, longest - frame, text -> words.encode(mappers.map(text)).length);
     }
 
-    /** A question, shortened where it must be. */
+    /** Builds a question's prompt and truncates it if necessary. */
     Asked of(ChoiceItem item) throws IOException {
         Asked whole = asked(prompt.of(item), Cut.NONE);
         if (whole.ids.length <= longest) {
@@ -73,7 +73,10 @@ final class LetterPrompts {
         return asked(prompt.alone(rest.withOptionsOf(longestOption - option)), new Cut(question, option));
     }
 
-    /** @throws IOException where the model cannot even read a question without words; the message names file and row */
+    /**
+     * @throws IOException if the prompt is too long even with an empty question and options. The message names the file
+     *     and row.
+     */
     void check(ChoiceItem item) throws IOException {
         ChoiceItem empty = item.without(item.questionLength()).withOptionsOf(0);
         if (!fits(empty)) {
@@ -100,7 +103,7 @@ final class LetterPrompts {
             return new Asked(read, tokens.context(), tokens.continuations(), fitted, cut);
         }
         if (letters.isEmpty()) {
-            // all prompts end alike
+            // computed once, because all prompts have the same ending
             letters = Arrays.stream(
                             task.inChat()
                                     ? LetterTokens.inChat(ids(fitted.text()), words)

@@ -7,8 +7,8 @@ import org.steelworks.eval.task.answer.ChoiceItem;
 import org.steelworks.text.tokens.Tokenizer;
 
 /**
- * The tokens that a model writes for the letters of the options. Many tokenizers have two for a letter, one of them with a space
- * in front, which a text begins with; what counts is the one that goes on where the prompt ends.
+ * Finds the token ids of the answer letters. Many tokenizers have two tokens per letter, and use the one with a leading
+ * space at the start of a text. This class picks the token that continues the prompt.
  */
 final class LetterTokens {
     private final Tokenizer words;
@@ -22,10 +22,10 @@ final class LetterTokens {
     }
 
     /**
-     * Finds them, in the order of {@link ChoiceItem#LETTERS}.
+     * Returns the letter tokens in the order of {@link ChoiceItem#LETTERS}.
      *
-     * @param prompt one of those that they answer; all end alike
-     * @throws IOException where a letter is not one token there
+     * @param prompt any of the task's prompts, which all have the same ending
+     * @throws IOException if a letter is not a single token after the prompt
      */
     static int[] behind(String prompt, Tokenizer words) throws IOException {
         LetterTokens tokens = new LetterTokens(words, prompt);
@@ -36,7 +36,10 @@ final class LetterTokens {
         return letters;
     }
 
-    /** An answer in a chat begins on a line of its own, or in the plain format with a space, which most tokenizers join to the letter. */
+    /**
+     * Returns the letter tokens for a chat prompt. An answer starts on a new line. In the plain format it starts with a
+     * space, which most tokenizers merge with the letter.
+     */
     static int[] inChat(int[] prompt, Tokenizer words) throws IOException {
         if (TokenText.spacePrecedesAnswer(words, prompt)) {
             return ChoiceItem.LETTERS.stream()
@@ -52,7 +55,8 @@ final class LetterTokens {
         if (together.length == ids.length + 1 && Arrays.mismatch(together, ids) == ids.length) {
             return together[ids.length];
         }
-        // the letter melts into the prompt's last token, which is written already when a model answers
+        // the tokenizer merges the letter with the prompt's last token, but that token is already fixed when the model
+        // answers
         String answered = words.decode(ids, false) + letter;
         for (String before : new String[] {"", "\n"}) {
             int[] other = words.encode(before + letter);

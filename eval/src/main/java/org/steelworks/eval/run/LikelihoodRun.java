@@ -7,7 +7,7 @@ import org.steelworks.eval.inference.GenerationQueue;
 
 /** A task that scores given text, one sample at a time, and generates nothing. */
 interface LikelihoodRun extends TaskRun {
-    /** Computes a sample: the line of the samples file, with its metrics. */
+    /** Computes a sample and returns its line for the samples file, including the metrics. */
     ObjectNode compute(long sample, BooleanSupplier cancelled) throws IOException;
 
     @Override

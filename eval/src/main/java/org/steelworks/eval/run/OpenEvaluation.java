@@ -12,8 +12,8 @@ import org.steelworks.eval.inference.GenerationQueue;
 import org.steelworks.eval.inference.LanguageModel;
 
 /**
- * An evaluation whose samples are computed in any order, for whoever shares them out among processes and keeps them in a
- * {@link org.steelworks.eval.journal.SampleJournal}. Not thread-safe.
+ * A loaded evaluation whose samples can be computed in any order. The caller distributes the samples among processes
+ * and records them in a {@link org.steelworks.eval.journal.SampleJournal}. Not thread-safe.
  */
 public final class OpenEvaluation {
     private final String identity;
@@ -34,12 +34,12 @@ public final class OpenEvaluation {
         tasks.forEach(task -> runs.put(task.name(), task));
     }
 
-    /** Names the journal of its samples: a digest of model and settings. */
+    /** The digest of the model and settings, used as the journal's name. */
     public String identity() {
         return identity;
     }
 
-    /** What the numbers depend on besides, by name: library build, processor and the like. */
+    /** The properties of the device that results also depend on, such as the library build and CPU model. */
     public Map<String, String> deviceFacts() {
         return facts;
     }
@@ -62,7 +62,10 @@ public final class OpenEvaluation {
         return batches;
     }
 
-    /** Computes the samples from {@code from} to before {@code to}. {@code each} gets their lines and numbers in order. */
+    /**
+     * Computes the samples from {@code from} (inclusive) to {@code to} (exclusive). {@code each} receives their lines
+     * and indices in order.
+     */
     public void compute(String task, long from, long to, ObjLongConsumer<ObjectNode> each) throws IOException {
         Map<Long, ObjectNode> early = new HashMap<>();
         AtomicLong next = new AtomicLong(from);

@@ -21,8 +21,8 @@ import org.steelworks.eval.score.TaskScore;
 import org.steelworks.gpu.model.MicroBatchLoss;
 
 /**
- * Mean cross-entropy over the blocks of a folder of shards, block by block in the order of the index, so that the result
- * does not depend on any batch size. Targets that pad are not counted.
+ * Computes the mean cross-entropy over a folder of shards. Blocks are scored one at a time in index order, so the
+ * result does not depend on a batch size. Padding targets are ignored.
  */
 final class PerplexityRun implements LikelihoodRun {
     private static final String LOSS = "loss";

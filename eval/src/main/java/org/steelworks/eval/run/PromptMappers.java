@@ -6,19 +6,19 @@ import org.steelworks.data.clean.Mapper;
 import org.steelworks.data.clean.recipe.OperatorRecipeReader;
 import org.steelworks.data.clean.recipe.OperatorRegistry;
 
-/** The cleaning operators that a prompt passes through. */
+/** The preprocessing operators applied to each prompt. */
 record PromptMappers(List<Mapper> mappers) {
 
     /**
-     * The operators of these names.
+     * Looks up operators by name.
      *
-     * @throws RuntimeException where one is unknown; the message names the nearest
+     * @throws RuntimeException if a name is unknown. The message suggests the closest match.
      */
     static PromptMappers of(List<String> names) {
         if (names.isEmpty()) {
             return new PromptMappers(List.of());
         }
-        // a name becomes a part of a recipe's text, where anything else could name a file
+        // names are inserted into recipe YAML, so other characters could inject a parameter that names a file
         if (!names.stream().allMatch(name -> name.matches("[\\w.-]+"))) {
             throw new IllegalArgumentException(
                     "the prompt mappers " + names + " are not all names of operators; give names without parameters");

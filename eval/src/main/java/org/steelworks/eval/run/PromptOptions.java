@@ -10,16 +10,16 @@ import org.steelworks.eval.task.reward.ExactMatch;
 import org.steelworks.eval.task.reward.ExampleReward;
 
 /**
- * How exams are asked.
+ * The prompting options of an evaluation.
  *
- * @param chat whether CMMLU is asked in a chat, as the others usually are
- * @param letters whether C-Eval is asked by letters, as CMMLU usually is
- * @param reasoned whether the model is asked to think before it answers, where the exam knows that
+ * @param chat whether to evaluate CMMLU in chat mode, which is the default for the other benchmarks
+ * @param letters whether to evaluate C-Eval by letter likelihood, which is the default for CMMLU
+ * @param reasoned whether to use a chain-of-thought prompt if the benchmark has one
  * @param partial whether subjects may be missing
- * @param style whose questions; those of lm-eval are always asked by letters
- * @param split part of the exams' data to ask; empty for that which is usually asked
- * @param reward scores the answers to the user's own examples; whoever made it closes it
- * @param thinking applies to every prompt that is a chat
+ * @param style the prompt style. The lm-eval style always scores letter likelihoods.
+ * @param split the split to evaluate, or empty for the default
+ * @param reward scores the answers to user-supplied examples. Its creator must close it.
+ * @param thinking the thinking mode of all chat prompts
  */
 public record PromptOptions(
         boolean chat,
@@ -30,7 +30,7 @@ public record PromptOptions(
         String split,
         ExampleReward reward,
         Thinking thinking) {
-    /** CMMLU by letters, no reasoning, all subjects. */
+    /** The defaults: CMMLU by letter likelihood, no chain of thought, all subjects. */
     public static final PromptOptions USUAL = new PromptOptions(false, false, false);
 
     public PromptOptions {
@@ -45,17 +45,17 @@ public record PromptOptions(
         }
     }
 
-    /** With exact match for the user's own examples. */
+    /** Creates options that score user-supplied examples by exact match. */
     public PromptOptions(boolean chat, boolean letters, boolean reasoned, boolean partial, Style style, String split) {
         this(chat, letters, reasoned, partial, style, split, new ExactMatch(), Thinking.AUTO);
     }
 
-    /** The usual questions of Steel-LLM's evaluation. */
+    /** Creates options with Steel-LLM's prompt style and the default split. */
     public PromptOptions(boolean chat, boolean reasoned, boolean partial) {
         this(chat, false, reasoned, partial, Style.ORIGINAL, "");
     }
 
-    /** How an exam is asked by letters; empty where it is asked in a chat. */
+    /** Returns the benchmark's letter-likelihood task, or empty if it is evaluated in chat mode. */
     Optional<LetterTask> byLetters(ChoiceExam exam) {
         if (style == Style.ORIGINAL && !letters && (chat || exam != ChoiceExam.CMMLU)) {
             return Optional.empty();
@@ -66,11 +66,11 @@ public record PromptOptions(
                                 + Style.LM_EVAL.key() + " only, otherwise in a chat")));
     }
 
-    /** What an exam's folder has to have. */
+    /** Returns the data that the benchmark's folder must contain. */
     ExamFolder.Wanted wanted(ChoiceExam exam, int fewShot) {
         String part = split.isEmpty() ? exam.split() : split;
         boolean byLetters = byLetters(exam).isPresent();
-        // CMMLU's usual form has always scored the subjects that are there
+        // CMMLU's default mode accepts missing subjects, for compatibility
         boolean lenient = exam == ChoiceExam.CMMLU && byLetters && style == Style.ORIGINAL;
         return new ExamFolder.Wanted(part, byLetters ? fewShot : 0, partial || lenient);
     }

@@ -27,8 +27,8 @@ import org.steelworks.eval.task.Style;
 import org.steelworks.eval.task.answer.ChoiceItem;
 
 /**
- * Scores the answers of an earlier evaluation again, by the rules of today and without a model. New files are written beside the old
- * ones, which stay.
+ * Rescores the saved answers of an evaluation with the current grading rules, without loading a model. Writes new files
+ * next to the old ones and keeps both.
  */
 public final class RescoreRun {
     private static final String REASONED = "_reasoned";
@@ -44,10 +44,10 @@ public final class RescoreRun {
     }
 
     /**
-     * Scores the newest evaluation in a folder.
+     * Rescores the newest evaluation in a folder.
      *
-     * @param folder that holds a model's results, or the one folder that does
-     * @throws IOException where there are none, or none whose answers are texts
+     * @param folder a model's results folder, or the parent of exactly one such folder
+     * @throws IOException if there are no results, or none with generated answers
      */
     public static ScoreReport run(Path folder) throws IOException {
         return run(folder, Clock.system(ZoneId.systemDefault()));
@@ -117,7 +117,7 @@ public final class RescoreRun {
         return new ScoreReport(model, scores, groups, writer.results(json), written, 0, notes, seconds);
     }
 
-    /** The exam and subject that a task's name names. */
+    /** Parses the benchmark and subject from a task name. */
     private static Optional<ExamPart> part(String task, String split) {
         for (ChoiceExam exam : ChoiceExam.values()) {
             String chat = exam.key() + "_chat";

@@ -8,7 +8,7 @@ import org.steelworks.core.digest.Sha256;
 import org.steelworks.eval.score.SampleMean;
 import org.steelworks.eval.task.answer.ChoiceItem;
 
-/** Parts that the lines of all samples files have, as lm-eval writes them. */
+/** Builds the fields common to the lines of all samples files, in lm-eval's format. */
 final class SampleLine {
     private SampleLine() {}
 
@@ -23,7 +23,7 @@ final class SampleLine {
         return line;
     }
 
-    /** A question with options as samples files have it. */
+    /** Builds the {@code doc} field of a multiple-choice question. */
     static ObjectNode doc(ChoiceItem item) {
         ObjectNode doc = JsonNodeFactory.instance.objectNode();
         doc.put("Question", item.question());
@@ -38,7 +38,6 @@ final class SampleLine {
                 lines.stream().map(line -> line.path(metric).doubleValue()).toList());
     }
 
-    /** Tokens of a prompt. */
     static ArrayNode ids(int[] tokens) {
         ArrayNode ids = JsonNodeFactory.instance.arrayNode();
         for (int token : tokens) {

@@ -5,19 +5,22 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Questions of a task that were too long for the model.
+ * Counts the prompts that were shortened to fit the context length.
  *
- * @param examples how many were asked with fewer examples than the others
- * @param descriptions how many without the line that names the subject
- * @param questions how many lack their beginning
+ * @param examples the number of prompts that lost few-shot examples
+ * @param descriptions the number of prompts that lost the subject header
+ * @param questions the number of prompts that lost the start of the question
  */
 record Shortened(long examples, long descriptions, long questions) {
-    /** In the line of a sample: examples left out, whether the first line is, and characters that the question lacks. */
+    /**
+     * This key and the next two record, per sample, the dropped examples, the dropped header and the question's
+     * truncated characters.
+     */
     static final String EXAMPLES = "examples_left_out";
 
     static final String DESCRIPTION = "description_left_out";
     static final String QUESTION = "question_cut";
-    /** Characters that the longest option lacks; only where there are some. */
+    /** The key for the characters truncated from the longest option. It is written only if there are any. */
     static final String OPTIONS = "options_cut";
 
     static final Shortened NONE = new Shortened(0, 0, 0);
@@ -34,14 +37,14 @@ record Shortened(long examples, long descriptions, long questions) {
         return new Shortened(examples + other.examples, descriptions + other.descriptions, questions + other.questions);
     }
 
-    /** Says so in the settings of a task. */
+    /** Adds the counts to a task's settings. */
     void describe(ObjectNode settings) {
         settings.put("samples_with_fewer_examples", examples);
         settings.put("samples_without_description", descriptions);
         settings.put("samples_cut", questions);
     }
 
-    /** What a user is told, if there is something to tell. */
+    /** A note for the user, or empty if nothing was shortened. */
     Optional<String> note() {
         return equals(NONE)
                 ? Optional.empty()

@@ -7,13 +7,13 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Answers to questions whose right answers are secret, as C-Eval takes them: {@code {"law": {"0": "B", …}, …}}, by subject and
- * number of the question.
+ * Builds submission files for splits without public answers. They use C-Eval's format, keyed by subject and question
+ * number: {@code {"law": {"0": "B", …}, …}}.
  */
 final class Submission {
     private Submission() {}
 
-    /** By the name of the exam in results; empty where all answers are known. */
+    /** Returns the submissions by the benchmark's name in the results. Empty if all reference answers are known. */
     static Map<String, ObjectNode> of(Map<TaskRun, List<ObjectNode>> samples) {
         Map<String, ObjectNode> files = new LinkedHashMap<>();
         samples.forEach((run, lines) -> run.part().ifPresent(part -> {

@@ -8,20 +8,20 @@ import java.util.function.BooleanSupplier;
 import org.steelworks.eval.inference.GenerationQueue;
 import org.steelworks.eval.score.TaskScore;
 
-/** One task of an evaluation, or one subject of it, ready to be computed sample by sample. Its data were checked. */
+/** One task or subject of an evaluation, with validated data, ready to be computed sample by sample. */
 interface TaskRun extends AutoCloseable {
-    /** Its name in files. */
+    /** The task's name in result files. */
     String name();
 
-    /** The exam that it is a subject of; empty where it stands for itself. */
+    /** The benchmark and subject of this task, or empty for a standalone task. */
     default Optional<ExamPart> part() {
         return Optional.empty();
     }
 
-    /** Samples to evaluate. */
+    /** The number of samples to evaluate. */
     long samples();
 
-    /** Identifies what the model reads for a sample. */
+    /** A hash of the model's input for a sample. */
     String promptHash(long sample) throws IOException;
 
     /** Starts a sample. {@code done} gets its line with the metrics, at the latest when the queue has finished. */
@@ -30,12 +30,12 @@ interface TaskRun extends AutoCloseable {
     /** The score, given the lines of all samples in order. */
     TaskScore score(List<ObjectNode> samples);
 
-    /** What a user should know about the samples, in one sentence. */
+    /** An optional one-sentence note about the samples for the user. */
     default Optional<String> note(List<ObjectNode> samples) {
         return Optional.empty();
     }
 
-    /** What result files say of the task's settings. */
+    /** The task's settings for the results file. */
     ObjectNode settings();
 
     @Override

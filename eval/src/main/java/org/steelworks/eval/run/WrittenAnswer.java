@@ -23,7 +23,7 @@ import org.steelworks.text.chat.ChatMessage;
 import org.steelworks.text.chat.ChatRequest;
 import org.steelworks.text.tokens.Tokenizer;
 
-/** Questions that a model answers in a chat, in its own words, with the most likely token each time. */
+/** Generates free-form answers to chat prompts with greedy decoding, and records them in sample lines. */
 final class WrittenAnswer {
     private static final String ACCURACY = "acc";
     private static final String NO_ANSWER = "no_answer";
@@ -31,12 +31,17 @@ final class WrittenAnswer {
     private static final String STARTS_IN_REASONING = "starts_in_reasoning";
 
     private static final ChatMessage SYSTEM = new ChatMessage("system", "You are a helpful assistant.");
-    /** Share of the model's longest sequence that a question leaves free, at least. */
+    /**
+     * Prompts are truncated to leave the answer the context length divided by this number, or its token limit if that
+     * is smaller.
+     */
     private static final int ROOM = 4;
 
     /**
-     * @param text what the user says
-     * @param cut characters that its beginning lacks, because the model reads no more
+     * A tokenized chat prompt.
+     *
+     * @param text the user message
+     * @param cut the number of characters removed from the start of the question to fit the context length
      * @param opensReasoning whether the prompt ends inside a reasoning block
      */
     record Question(String text, int cut, int[] ids, boolean opensReasoning) {
@@ -46,7 +51,7 @@ final class WrittenAnswer {
                     messages.get(messages.size() - 1).text(), cut, chat.ids(request), chat.opensReasoning(request));
         }
 
-        /** For the settings of a task: what a model was asked, to the last token. */
+        /** The exact prompt tokens, for the task's settings. */
         ArrayNode promptIds() {
             return SampleLine.ids(ids);
         }
@@ -56,7 +61,7 @@ final class WrittenAnswer {
     private final TextGenerator generator;
     private final int tokens;
 
-    /** @param tokens of an answer at most, without its reasoning */
+    /** @param tokens the maximum number of answer tokens, excluding reasoning */
     WrittenAnswer(LanguageModel model, int tokens) {
         this.model = model;
         this.generator = new TextGenerator(model);
@@ -64,10 +69,10 @@ final class WrittenAnswer {
     }
 
     /**
-     * A question as the model reads it.
+     * Builds and tokenizes a question's prompt.
      *
-     * @param core the question itself, whose beginning is left out where it is too long
-     * @param asked from the question itself to what the user says
+     * @param core the question text, which is truncated at the start if it is too long
+     * @param asked converts the question text to the user message
      */
     Question question(String core, UnaryOperator<String> asked) throws IOException {
         int longest = model.spec().maxPositions();
@@ -93,7 +98,10 @@ final class WrittenAnswer {
         return Question.of(model.chat(), conversation(model, text), cut);
     }
 
-    /** A model that was fine-tuned here is asked with the system message of its training, any other with Steel-LLM's. */
+    /**
+     * Builds the conversation. A model fine-tuned with Steelworks gets its training system message, and any other gets
+     * Steel-LLM's.
+     */
     static List<ChatMessage> conversation(LanguageModel model, String question) {
         ChatMessage user = new ChatMessage("user", question);
         return model.isFineTuned() ? List.of(user) : List.of(SYSTEM, user);
@@ -142,8 +150,10 @@ final class WrittenAnswer {
     }
 
     /**
-     * @param rule that found the answer
-     * @param found whether there was one
+     * Adds a verdict to a sample line.
+     *
+     * @param rule the rule that extracted the answer
+     * @param found whether an answer was extracted
      */
     static void verdict(ObjectNode line, String answer, String rule, boolean found, boolean right) {
         line.putArray("filtered_resps").add(answer);
@@ -154,13 +164,16 @@ final class WrittenAnswer {
         line.put(ACCURACY, right ? 1.0 : 0.0);
     }
 
-    /** The question has no answer to compare with, as those of a test that is handed in. */
+    /** Removes the accuracy from a line whose question has no public reference answer. */
     static void withoutVerdict(ObjectNode line) {
         line.remove(ACCURACY);
         line.putArray("metrics");
     }
 
-    /** Accuracy with its error, where questions have answers, and the shares of answers without a result and of those that did not end. */
+    /**
+     * Computes the fractions of responses that had no answer or were cut off. Adds the accuracy and its standard error
+     * if reference answers exist.
+     */
     private static Map<String, Double> metrics(List<ObjectNode> samples) {
         Map<String, Double> metrics = new LinkedHashMap<>();
         if (samples.get(0).has(ACCURACY)) {
@@ -173,7 +186,7 @@ final class WrittenAnswer {
         return metrics;
     }
 
-    /** What the model wrote, from a line that {@link #write} made. */
+    /** Returns the generated text from a line filled in by {@link #write}. */
     static String response(ObjectNode line) {
         return line.path("resps").path(0).path(0).asText();
     }
@@ -190,7 +203,7 @@ final class WrittenAnswer {
     }
 
     /**
-     * What result files say of a task that is asked in a chat.
+     * Builds the settings of a chat task for the results file.
      *
      * @param first the first question
      */

@@ -1,2 +1,2 @@
-/** Evaluations from the specification to the files with the scores. */
+/** Runs evaluations and writes their result files. */
 package org.steelworks.eval.run;

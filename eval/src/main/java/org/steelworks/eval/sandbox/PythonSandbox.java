@@ -17,10 +17,12 @@ import java.util.concurrent.TimeUnit;
 import org.steelworks.core.io.Resources;
 
 /**
- * Runs Python programs that nobody has read, each in a cage of its own: no network, no files but an empty folder in memory and the
- * read-only Python, no other processes to be seen or begun, and limits on time, memory, threads, disk and output. Bubblewrap makes the
- * cage, as an ordinary user even where this process is root's; {@code run_program.py} shuts it from within. A program that
- * sets out to fake its own verdict can do so, and no more than that. Thread-safe.
+ * Runs untrusted Python programs, each in its own sandbox. A program has no network access and can neither see nor
+ * start other processes. It sees only an empty in-memory folder and a read-only Python installation. Time, memory,
+ * threads, disk space and output are limited.
+ *
+ * <p>Bubblewrap creates the sandbox as an unprivileged user, even if this process runs as root. {@code run_program.py}
+ * adds restrictions from inside. A malicious program can fake its own verdict, but nothing more. Thread-safe.
  */
 public final class PythonSandbox {
     private static final int SECONDS = 3;
@@ -28,16 +30,18 @@ public final class PythonSandbox {
     private static final int THREADS = 64;
     private static final int OPEN_FILES = 64;
     private static final long DISK = 64L << 20;
-    /** Bytes, more than a verdict has. */
+    /** The output limit in bytes, which is larger than any verdict. */
     private static final int ANSWER = 2000;
-    /** For a program that does not let itself be ended, the start of Python on a busy machine included. */
+    /**
+     * The deadline for killing a program that ignores its timeout. It allows for Python's startup on a busy machine.
+     */
     private static final int LAST_SECONDS = 10;
 
     private static final int AT_ONCE = Math.min(4, Runtime.getRuntime().availableProcessors());
     private static final String NOBODY = "65534";
     private static final Path PYTHON = Path.of("/usr/bin/python3");
 
-    /** Fails where one of the walls is missing. */
+    /** A program that fails if any part of the isolation is missing. */
     private static final String TRIAL =
             """
             import os, socket
@@ -60,9 +64,9 @@ public final class PythonSandbox {
     }
 
     /**
-     * Makes a cage and tries it.
+     * Creates a sandbox and verifies its isolation.
      *
-     * @throws IOException where there can be none here; the message says why, and what to type
+     * @throws IOException if this machine cannot provide one. The message gives the cause and the fix.
      */
     public static PythonSandbox open() throws IOException {
         return open(System.getenv().getOrDefault("PATH", ""));
@@ -101,13 +105,13 @@ public final class PythonSandbox {
         List<String> words = new ArrayList<>();
         boolean root = Files.getAttribute(Path.of("/proc/self"), "unix:uid").equals(0);
         if (root && isUser(NOBODY, Files.readAllLines(Path.of("/proc/self/uid_map")))) {
-            // what escaped would own nothing, and the kernel does not count root's threads
+            // drop root, so that an escaped program owns nothing, and because the kernel does not limit root's threads
             words.addAll(List.of("setpriv", "--reuid=" + NOBODY, "--regid=" + NOBODY, "--clear-groups"));
         }
         words.add(bubblewrap.toString());
         words.addAll(List.of("--unshare-all", "--unshare-user", "--uid", NOBODY, "--gid", NOBODY));
         words.addAll(List.of("--die-with-parent", "--new-session", "--clearenv"));
-        // sets of texts have the same order each time, and so have verdicts
+        // a fixed hash seed makes the order of string sets, and therefore the verdicts, reproducible
         words.addAll(List.of("--setenv", "PYTHONHASHSEED", "0", "--setenv", "LC_ALL", "C.UTF-8"));
         for (String libraries : List.of("/usr/lib", "/usr/lib64", "/lib", "/lib64")) {
             words.addAll(List.of("--ro-bind-try", libraries, libraries));
@@ -129,7 +133,7 @@ public final class PythonSandbox {
         return List.copyOf(words);
     }
 
-    /** Whether there is a user of that number: in a container that an ordinary user started there may be root alone. */
+    /** Whether the uid map contains this user id. A rootless container may map only root. */
     static boolean isUser(String number, List<String> map) {
         long user = Long.parseLong(number);
         return map.stream()
@@ -162,9 +166,9 @@ public final class PythonSandbox {
     }
 
     /**
-     * Runs a program to its end, or to the end of its time.
+     * Runs a program until it ends or times out.
      *
-     * @throws IOException where there was no cage for it
+     * @throws IOException if the sandbox could not be created
      */
     public Verdict run(String program) throws IOException {
         Process process =
@@ -174,7 +178,7 @@ public final class PythonSandbox {
         try (OutputStream in = process.getOutputStream()) {
             in.write(program.getBytes(StandardCharsets.UTF_8));
         } catch (IOException e) {
-            // it ended before it had read its program; why is on its standard error
+            // the process exited before reading the program, and its standard error gives the cause
         }
         try (InputStream out = process.getInputStream();
                 InputStream err = process.getErrorStream()) {
@@ -183,7 +187,7 @@ public final class PythonSandbox {
                 cage.destroyForcibly();
                 return new Verdict("failed: it wrote where only its verdict belongs");
             }
-            // the program has no way to write there
+            // the program cannot write to this stream, so any text comes from the sandbox setup
             String trouble = new String(err.readNBytes(ANSWER), StandardCharsets.UTF_8).strip();
             if (!trouble.isEmpty()) {
                 throw new IOException("the sandbox for generated programs cannot be created: " + trouble);

@@ -5,7 +5,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 
-/** What to type where a machine does not let ordinary users make namespaces, of which a cage is made. */
+/** Suggests a fix if the sandbox cannot start, usually because unprivileged users may not create namespaces. */
 final class SandboxAdvice {
     private static final String CONTAINER =
             "in a container, start it with  docker run --security-opt seccomp=unconfined --security-opt apparmor=unconfined";
@@ -19,9 +19,9 @@ final class SandboxAdvice {
 
     private SandboxAdvice() {}
 
-    /** Advice for what bubblewrap printed when it failed. */
+    /** Returns advice for bubblewrap's error output. */
     static String after(String failure) {
-        // --size, the newest option that the cage uses, came with 0.7.0
+        // --size, the newest option that the sandbox uses, was added in 0.7.0
         return failure.contains("Unknown option")
                 ? "bubblewrap 0.7.0 or newer is needed: check  bwrap --version  and put a newer one on the PATH"
                 : here();
@@ -31,7 +31,7 @@ final class SandboxAdvice {
         return here(Path.of("/proc/sys"));
     }
 
-    /** @param kernel folder of the kernel's settings */
+    /** @param kernel the sysctl folder, normally {@code /proc/sys} */
     static String here(Path kernel) {
         return SETTINGS.stream()
                 .filter(setting ->

@@ -1,12 +1,12 @@
 package org.steelworks.eval.sandbox;
 
 /**
- * What became of a program.
+ * The outcome of running a program.
  *
- * @param text {@code passed}, {@code timed out}, or {@code failed: } and why
+ * @param text {@code passed}, {@code timed out}, or {@code failed: } followed by the reason
  */
 public record Verdict(String text) {
-    /** Whether it came to its end in time and raised nothing. */
+    /** Whether the program finished in time without an exception. */
     public boolean passed() {
         return text.equals("passed");
     }

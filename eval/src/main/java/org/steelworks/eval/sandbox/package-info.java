@@ -1,2 +1,2 @@
-/** Runs programs that a model wrote, where they can do no harm. */
+/** Runs model-generated programs in a sandbox. */
 package org.steelworks.eval.sandbox;

@@ -3,20 +3,20 @@ package org.steelworks.eval.score;
 import java.util.List;
 
 /**
- * How likely a model finds a text behind a prompt.
+ * The likelihood of a continuation given a prompt.
  *
- * @param logProb natural logarithm of its probability among all texts of as many tokens
- * @param greedy whether each of its tokens is the most likely one there
- * @param logit of its last token, as the model gives it
+ * @param logProb the sum of the tokens' natural log-probabilities
+ * @param greedy whether every token is the most likely one at its position
+ * @param logit the raw logit of the last token
  */
 public record Likelihood(double logProb, boolean greedy, float logit) {
-    /** Of no token at all. */
+    /** The likelihood of an empty continuation. */
     public static final Likelihood CERTAIN = new Likelihood(0, true, 0);
 
     /**
-     * With one more token behind it.
+     * Extends the continuation by one token.
      *
-     * @param vocabulary logits of all tokens at that place
+     * @param vocabulary the logits at that position
      */
     public Likelihood then(float[] vocabulary, int token) {
         float largest = Float.NEGATIVE_INFINITY;
@@ -31,7 +31,7 @@ public record Likelihood(double logProb, boolean greedy, float logit) {
         return new Likelihood(logProb + logit - (largest + StrictMath.log(sum)), greedy && logit == largest, logit);
     }
 
-    /** The same where the logarithm of the sum of the logits' exponentials is known. */
+    /** Extends the continuation by one token, using a precomputed log-sum-exp of the logits. */
     public Likelihood then(float[] vocabulary, int token, double logSumExp) {
         float logit = vocabulary[token];
         boolean mostLikely = greedy;
@@ -41,7 +41,7 @@ public record Likelihood(double logProb, boolean greedy, float logit) {
         return new Likelihood(logProb + logit - logSumExp, mostLikely, logit);
     }
 
-    /** Index of the most likely, the first of equal ones. */
+    /** Returns the index of the most likely choice. The first one wins a tie. */
     public static int best(List<Likelihood> choices) {
         int best = 0;
         for (int i = 1; i < choices.size(); i++) {

@@ -3,15 +3,15 @@ package org.steelworks.eval.score;
 import java.util.List;
 
 /**
- * Mean of a metric over samples.
+ * The mean of a metric over samples.
  *
- * @param count of samples
- * @param mean of them; NaN without any
- * @param standardError of the mean: the samples' standard deviation (n - 1) divided by the root of n; NaN below two
+ * @param count the number of samples
+ * @param mean the mean, or NaN without samples
+ * @param standardError the sample standard deviation (n - 1) divided by sqrt(n), or NaN for fewer than two samples
  */
 public record SampleMean(long count, double mean, double standardError) {
 
-    /** Adds in the given order. */
+    /** Computes the statistics, summing the values in the given order. */
     public static SampleMean of(List<Double> values) {
         double sum = 0;
         for (double value : values) {

@@ -10,16 +10,16 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Result of an evaluation.
+ * The result of an evaluation.
  *
- * @param model its name
- * @param tasks scores of tasks and subjects, in the order evaluated
- * @param groups scores of groups, the whole task first
+ * @param model the model's name
+ * @param tasks the scores of tasks and subjects, in evaluation order
+ * @param groups the scores of groups, with each benchmark's overall group first
  * @param results the file with the scores
  * @param samples the files with one line per sample
- * @param resumed samples taken from an evaluation that was stopped
- * @param notes what else a user should know, a sentence each
- * @param seconds that it took
+ * @param resumed the number of samples taken from a stopped evaluation
+ * @param notes further notes for the user, one sentence each
+ * @param seconds the duration of the evaluation
  */
 public record ScoreReport(
         String model,
@@ -44,15 +44,15 @@ public record ScoreReport(
     }
 
     /**
-     * The number that stands for a task.
+     * The primary score of a task.
      *
-     * @param task its name in the results
+     * @param task the task's name in the results
      * @param metric the task's loss, bits per byte or normalized accuracy if it has one, otherwise its accuracy
-     * @param questions that were asked
+     * @param questions the number of evaluated questions
      */
     public record Headline(String task, String metric, double value, long questions) {}
 
-    /** One for each task asked for; none where answers are to be handed in. */
+    /** Returns the primary score of each requested task, except tasks without public answers. */
     public List<Headline> headlines() {
         List<Headline> headlines = new ArrayList<>();
         for (TaskScore.Group group : groups) {
@@ -76,7 +76,7 @@ public record ScoreReport(
         return headlines;
     }
 
-    /** Members of a group may be groups. */
+    /** Counts the questions of a group, including nested groups. */
     private long questions(TaskScore.Group group) {
         long direct = tasks.stream()
                 .filter(task -> group.members().contains(task.name()))
@@ -89,7 +89,7 @@ public record ScoreReport(
                         .sum();
     }
 
-    /** The same by task, the numbers alone. */
+    /** The values of {@link #headlines} by task name. */
     public Map<String, Double> headline() {
         Map<String, Double> headline = new LinkedHashMap<>();
         headlines().forEach(score -> headline.put(score.task(), score.value()));

@@ -7,15 +7,15 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Scores of one task or of one subject of a task.
+ * The scores of one task or subject.
  *
- * @param name as in result files, such as {@code cmmlu_arts}
- * @param alias how tables show it
- * @param metrics by name; those named {@code …_stderr} are standard errors
- * @param higherIsBetter by metric
- * @param samples evaluated
- * @param available samples that the data hold
- * @param fewShot worked examples in the prompt
+ * @param name the name in result files, such as {@code cmmlu_arts}
+ * @param alias the display name in tables
+ * @param metrics the values by metric name. Names ending in {@code _stderr} are standard errors.
+ * @param higherIsBetter the direction of each metric
+ * @param samples the number of evaluated samples
+ * @param available the number of samples in the data
+ * @param fewShot the number of few-shot examples per prompt
  */
 public record TaskScore(
         String name,
@@ -26,17 +26,17 @@ public record TaskScore(
         long available,
         int fewShot) {
     public TaskScore {
-        // in an order that is the same in every process, so that files of results are
+        // sorted, so that every process writes identical results files
         metrics = Collections.unmodifiableMap(new TreeMap<>(metrics));
         higherIsBetter = Collections.unmodifiableMap(new TreeMap<>(higherIsBetter));
     }
 
     /**
-     * A group of tasks.
+     * The aggregated scores of a group of tasks.
      *
-     * @param members names of tasks, or of groups of them
-     * @param version of the way in which it is made of them
-     * @param coverage where subjects are missing, how many there are; empty where none is
+     * @param members the names of its tasks or subgroups
+     * @param version the version of the aggregation method
+     * @param coverage "N of M subjects" if some are missing, otherwise empty
      */
     public record Group(
             String name,

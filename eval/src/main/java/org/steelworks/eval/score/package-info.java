@@ -1,2 +1,2 @@
-/** From a model's numbers to scores. Pure. */
+/** Computes scores from model outputs. Pure. */
 package org.steelworks.eval.score;

@@ -17,11 +17,11 @@ import org.steelworks.data.read.record.Split;
 import org.steelworks.data.read.sheet.TableLayout;
 import org.steelworks.text.chat.PlainKeys;
 
-/** Finds and reads benchmark files with the readers of all other data. No row is skipped: a bad one is an error. */
+/** Finds and reads benchmark files with the general data readers. A bad row is an error and is never skipped. */
 final class BenchmarkRows {
     /** A row, and its file and number for messages. */
     record Row(String where, JsonNode fields) {
-        /** A field by its plain name; empty if it is missing. */
+        /** Returns a field by its normalized name, or empty if it is missing. */
         String text(String name) {
             JsonNode value = PlainKeys.of(fields).first(List.of(name));
             return value == null ? "" : value.asText();
@@ -30,7 +30,7 @@ final class BenchmarkRows {
 
     private BenchmarkRows() {}
 
-    /** A table whose header has some of these plain names. */
+    /** Returns a table layout that recognizes the header by these normalized column names. */
     static TableLayout layout(List<String> columns) {
         return new TableLayout(
                 names -> (int) columns.stream().filter(names::contains).count(), List.of(), true);
@@ -56,13 +56,16 @@ final class BenchmarkRows {
         return rows;
     }
 
-    /** The file as its authors publish it, also with {@code .gz}, or else the split as on the hub; empty if there is none. */
+    /**
+     * Finds the authors' published file, optionally gzipped, or else the split in the hub's layout. Returns an empty
+     * list if neither exists.
+     */
     static List<Path> find(Path published, String config, String split, PassedOver notes) throws IOException {
         List<Path> files = plainOrPacked(published);
         return files.isEmpty() ? ofSplit(published.resolveSibling(""), config, split, notes) : files;
     }
 
-    /** The same without the hub's subfolders. */
+    /** Like {@link #find}, but does not search the hub's subfolders. */
     static List<Path> findHere(Path published, String split, PassedOver notes) throws IOException {
         List<Path> files = plainOrPacked(published);
         return files.isEmpty() ? ofSplit(published.resolveSibling(""), split, notes) : files;
@@ -104,7 +107,7 @@ final class BenchmarkRows {
         return taken;
     }
 
-    /** What the shards of one table have in common. */
+    /** Returns the path without hashes and numbers, which is equal for all shards of one table. */
     private static String series(Path file) {
         return file.toString().replaceAll("-[0-9a-f]{16}\\b", "").replaceAll("[0-9]+", "");
     }
@@ -127,7 +130,7 @@ final class BenchmarkRows {
                 : value.isTextual() && value.textValue().codePoints().anyMatch(Character::isLetter);
     }
 
-    /** Such as {@code .csv.gz}. */
+    /** Returns the full extension, such as {@code .csv.gz}. */
     static String ending(Path file) {
         String name = file.getFileName().toString();
         return name.substring(name.replaceFirst("(?i)\\.[a-z]+(\\.tar)?(\\.(gz|zst|bz2|xz|zip))?\\z", "")

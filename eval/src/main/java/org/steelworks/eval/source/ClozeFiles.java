@@ -14,16 +14,16 @@ import org.steelworks.eval.task.ClozeBenchmark;
 import org.steelworks.eval.task.ClozeQuestion;
 
 /**
- * The questions of a {@link ClozeBenchmark}, from the files that its authors publish or from those of the hub.
+ * The questions of a {@link ClozeBenchmark}, read from the authors' files or the hub's.
  *
- * @param file the first that the questions came from
- * @param pool the train split; empty without few-shot examples
+ * @param file the first source file of the questions
+ * @param pool the train split, or empty for a zero-shot evaluation
  */
 public record ClozeFiles(Path file, String split, List<ClozeQuestion> questions, List<ClozeQuestion> pool) {
     /**
-     * Reads and checks all rows.
+     * Reads and validates all rows.
      *
-     * @param split empty for the usual one
+     * @param split the split to read, or empty for the default
      */
     public static ClozeFiles read(ClozeBenchmark benchmark, Path folder, String split, int fewShot, PassedOver notes)
             throws IOException {

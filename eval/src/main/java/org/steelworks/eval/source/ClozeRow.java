@@ -9,7 +9,7 @@ import org.steelworks.eval.task.ClozeBenchmark;
 import org.steelworks.eval.task.ClozeQuestion;
 import org.steelworks.text.chat.PlainKeys;
 
-/** Makes a question of a row, in the published layout of its benchmark or in that of the hub. */
+/** Converts a row to a question. Accepts both the benchmark's published layout and the hub's. */
 record ClozeRow(ClozeBenchmark benchmark, BenchmarkRows.Row row) {
     /** The columns by which a table's header is found. */
     static final List<String> COLUMNS = List.of(
@@ -30,7 +30,7 @@ record ClozeRow(ClozeBenchmark benchmark, BenchmarkRows.Row row) {
             "option2",
             "answer");
 
-    /** @param label PIQA's label from its own file; null where the row has it */
+    /** @param label PIQA's label from the separate labels file, or null if the row contains it */
     ClozeQuestion question(String label) throws InvalidTaskData {
         return switch (benchmark) {
             case HELLASWAG -> {

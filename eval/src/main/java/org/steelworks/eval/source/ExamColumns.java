@@ -74,7 +74,7 @@ record ExamColumns(
             "段落",
             "原文");
     private static final List<String> LISTS = List.of("choices", "options", "选项");
-    /** Never an option, wherever they are. */
+    /** Columns that are never treated as options, regardless of their position. */
     private static final Pattern METADATA = Pattern.compile(
             "id|index|idx|no|subject|category|topic|level|difficulty|source|explanation|hint|notes?|column_[0-9]+|unnamed.*");
 
@@ -156,7 +156,7 @@ record ExamColumns(
                 .orElse(null);
     }
 
-    /** Returns whether their names are numbered from 1. */
+    /** Moves the option columns into {@code options} and returns whether their names are numbered from 1. */
     private static boolean takeOptions(BenchmarkRows.Row row, Map<String, String> left, Map<Integer, String> options)
             throws InvalidTaskData {
         Map<String, String> marks = new LinkedHashMap<>();

@@ -32,8 +32,8 @@ final class ExamFile {
     private final Set<String> reported = new HashSet<>();
 
     /**
-     * @param secret whether all answers of a subject may be missing
-     * @param notes is told once of each column that has text and is not used
+     * @param secret whether a subject may have no reference answers at all
+     * @param notes receives one note for each unused column that contains text
      */
     ExamFile(boolean secret, PassedOver notes) {
         this.secret = secret;
@@ -41,10 +41,10 @@ final class ExamFile {
     }
 
     /**
-     * The questions in some files, by subject. There is at least one.
+     * Reads the questions from the files, grouped by subject. The result is never empty.
      *
-     * @param subject of all rows, or of those that name none
-     * @param byColumn whether a {@code subject} column decides
+     * @param subject the default subject
+     * @param byColumn whether a {@code subject} column overrides the default
      */
     Map<String, List<ChoiceItem>> read(List<Path> files, String subject, boolean byColumn) throws IOException {
         List<Row> rows = BenchmarkRows.read(files, ExamColumns.LAYOUT, notes);
@@ -79,7 +79,10 @@ final class ExamFile {
         }
     }
 
-    /** Numeric answers count from 0. Next to {@code option1} to {@code option4}, the answers must show how they count. */
+    /**
+     * Returns whether numeric answers start at 0 or 1. The default is 0. With columns {@code option1} to
+     * {@code option4}, the answers must contain a 0 or a 4 to be unambiguous.
+     */
     private static int firstNumber(List<Row> rows, Map<Row, ExamColumns> columns) throws InvalidTaskData {
         Map<String, Row> numbers = new LinkedHashMap<>();
         for (Row row : rows) {
@@ -143,14 +146,19 @@ final class ExamFile {
         return options;
     }
 
-    /** Fewer than four columns without a known name could be the first options. */
+    /**
+     * Returns the option to report as missing. Up to three unrecognized columns are assumed to be the first options.
+     */
     private static int missing(ExamColumns columns, int first) {
         return columns.options().isEmpty() && columns.unused().size() < OPTIONS
                 ? columns.unused().size()
                 : first;
     }
 
-    /** A list of texts, an object from letters to texts, or ARC's {@code {"text": […], "label": […]}}. */
+    /**
+     * Reads the options from a list of texts, a map from letters to texts, or ARC's {@code {"text": […], "label":
+     * […]}}.
+     */
     private static List<String> listed(Row row, String name) throws InvalidTaskData {
         JsonNode list = parsed(row, name);
         List<JsonNode> values = new ArrayList<>();
@@ -184,7 +192,7 @@ final class ExamFile {
                 + " is not a list of texts; write it as a JSON list, or use the columns A, B, C and D");
     }
 
-    /** A letter, a number, or the text of exactly one option. */
+    /** Parses the answer, which is a letter, a number, or the text of exactly one option. */
     private static int answer(Row row, ExamColumns columns, List<String> options, int firstNumber)
             throws InvalidTaskData {
         String given = text(row, columns.answer());
@@ -209,7 +217,7 @@ final class ExamFile {
         } else if (number.matches()) {
             index = Integer.parseInt(number.group(1)) - firstNumber;
         } else if (plain.chars().noneMatch(Character::isLetter)) {
-            // If some answers were the values of numeric options, 0 to 3 would be too.
+            // Numbers are not matched against the option texts, because 0 to 3 would then be ambiguous.
             index = -1;
         }
         if (index < 0 || index >= OPTIONS) {

@@ -75,7 +75,7 @@ record ExamFiles(Map<String, List<Path>> subjects, boolean byColumn) {
                         "the subjects beside it are CSV or JSONL files; end its name in _" + split + " to use it");
                 continue;
             }
-            // In one folder, files without a split's name hold questions, never examples.
+            // In a flat folder, files without a split suffix hold questions, never few-shot examples.
             boolean unnamed = SPLITS.stream().noneMatch(other -> stem.endsWith("_" + other))
                     && (apart || !(split.equals(EXAMPLES) || isOtherSplit(stem, split)));
             if (named || unnamed) {

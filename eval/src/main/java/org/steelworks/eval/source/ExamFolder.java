@@ -14,30 +14,31 @@ import org.steelworks.eval.task.ChoiceExam;
 import org.steelworks.eval.task.answer.ChoiceItem;
 
 /**
- * The questions of a multiple-choice benchmark, in one of the layouts of {@link ExamFiles}. Few-shot examples are in {@code dev}.
+ * The questions of a multiple-choice benchmark, in one of the layouts of {@link ExamFiles}. Few-shot examples are in
+ * {@code dev}.
  *
- * @param part of the data that is asked
- * @param subjects sorted by key
+ * @param part the evaluated split
+ * @param subjects the subjects, sorted by key
  */
 public record ExamFolder(ChoiceExam exam, String part, Map<String, Subject> subjects) {
-    /** What is known of a subject, in the files' order. */
+    /** A subject's questions and few-shot examples, in file order. */
     public record Subject(List<ChoiceItem> questions, List<ChoiceItem> examples) {}
 
     /**
-     * What is wanted of an exam.
+     * The data required for an evaluation.
      *
-     * @param part of the data to ask
-     * @param examples worked ones of each subject
+     * @param part the split to evaluate
+     * @param examples the number of few-shot examples per subject
      * @param partial whether subjects may be missing
      */
     public record Wanted(String part, int examples, boolean partial) {}
 
     /**
-     * Reads all of it.
+     * Reads and validates all subjects.
      *
-     * @param notes is told of files, rows and columns that are not used
-     * @throws IOException naming file and row, where one cannot be used, where there is no file, or where a subject of the exam is
-     *     missing and not all may be
+     * @param notes receives notes about unused files, rows and columns
+     * @throws IOException if there are no files, a required subject is missing, or a row is invalid. The message names
+     *     the file and row.
      */
     public static ExamFolder read(Path folder, ChoiceExam exam, Wanted wanted, PassedOver notes) throws IOException {
         String part = wanted.part();

@@ -30,15 +30,15 @@ public final class Gsm8kFile {
     }
 
     /**
-     * The problems to solve: {@code test.jsonl}, or the test split as on the hub.
+     * Reads the test problems from {@code test.jsonl} or the hub's test split.
      *
-     * @param notes is told what was skipped
+     * @param notes receives notes about skipped data
      */
     public static List<Problem> problems(Path folder, PassedOver notes) throws IOException {
         return read(files(folder, "test", notes), notes);
     }
 
-    /** The first worked ones of the train split. */
+    /** Returns the first {@code count} problems of the train split as few-shot examples. */
     public static List<Problem> examples(Path folder, int count, PassedOver notes) throws IOException {
         if (count == 0) {
             return List.of();

@@ -8,7 +8,7 @@ import java.util.List;
 import org.steelworks.data.read.input.PassedOver;
 import org.steelworks.eval.task.CodeProblem;
 
-/** The file of HumanEval: rows with a function's head, its solution and its test. */
+/** Reads HumanEval, whose rows contain a function signature, a reference solution and a test. */
 public final class HumanEvalFile {
     private static final String NAME = "HumanEval.jsonl";
     private static final List<String> FIELDS =
@@ -17,9 +17,9 @@ public final class HumanEvalFile {
     private HumanEvalFile() {}
 
     /**
-     * All problems, in the file's order.
+     * Reads all problems in file order.
      *
-     * @param notes is told what was skipped
+     * @param notes receives notes about skipped data
      */
     public static List<CodeProblem> problems(Path folder, PassedOver notes) throws IOException {
         List<Path> files = BenchmarkRows.find(folder.resolve(NAME), "openai_humaneval", "test", notes);

@@ -3,7 +3,7 @@ package org.steelworks.eval.source;
 import java.io.IOException;
 import org.steelworks.data.read.input.ShownName;
 
-/** Data of an evaluation cannot be used; the message says file, row, why and what to do. */
+/** Thrown if evaluation data is unusable. The message gives the file, row, cause and remedy. */
 public final class InvalidTaskData extends IOException {
     private static final long serialVersionUID = 1L;
 

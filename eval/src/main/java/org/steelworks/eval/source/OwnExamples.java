@@ -32,11 +32,11 @@ import org.steelworks.text.chat.Talk;
 import org.steelworks.text.chat.WrongTurn;
 
 /**
- * The user's questions with answers, in the example formats of fine-tuning. A folder stands for its test split, or else its
- * validation split, or else all its files.
+ * User-supplied questions with answers, in the example formats of fine-tuning. For a folder, it uses the test split, or
+ * else the validation split, or else all files.
  *
- * @param questions the first ones
- * @param available all that the files have
+ * @param questions the questions up to the limit
+ * @param available the total number of questions in the files
  */
 public record OwnExamples(List<Question> questions, long available) {
     private static final ExampleReader PROMPTS = new ExampleReader(RunKind.GRPO, null, new FieldMap(Map.of()));

@@ -9,8 +9,8 @@ import java.util.List;
 import org.steelworks.core.digest.CanonicalJson;
 
 /**
- * An exam for models of cleaned text may say in {@code prompts.json} which cleaning operators its prompts pass:
- * {@code {"prompt_mappers": ["punctuation_normalization_mapper"]}}.
+ * Reads a benchmark's optional {@code prompts.json}, which lists the preprocessing operators that make prompts match
+ * the training text: {@code {"prompt_mappers": ["punctuation_normalization_mapper"]}}.
  */
 public final class PromptsFile {
     private static final String NAME = "prompts.json";
@@ -18,7 +18,7 @@ public final class PromptsFile {
 
     private PromptsFile() {}
 
-    /** Names of the operators, in order; none where the exam's folder does not say. */
+    /** Returns the operator names in order, or an empty list if the file is absent. */
     public static List<String> mappers(Path folder) throws IOException {
         Path file = folder.resolve(NAME);
         if (!Files.exists(file)) {

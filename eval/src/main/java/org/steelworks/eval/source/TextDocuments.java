@@ -23,13 +23,13 @@ import org.steelworks.data.read.unit.TextFiles;
 /**
  * The documents of a file or folder, in any format that preprocessing detects.
  *
- * @param texts the first documents, unchanged by any cleaning
- * @param available all that the files have
+ * @param texts the unmodified documents up to the limit
+ * @param available the total number of documents in the files
  */
 public record TextDocuments(List<String> texts, long available) {
     private static final int LONGEST = 16 << 20;
 
-    /** @param limit the most documents to keep */
+    /** @param limit the maximum number of documents to keep */
     public static TextDocuments read(Path path, long limit, PassedOver notes) throws IOException {
         List<String> texts = new ArrayList<>();
         long available = 0;

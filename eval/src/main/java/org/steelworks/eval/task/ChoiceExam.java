@@ -15,7 +15,7 @@ import org.steelworks.eval.task.answer.CmmluAnswer;
 import org.steelworks.eval.task.answer.Found;
 import org.steelworks.eval.task.answer.MmluAnswer;
 
-/** Exams with four options, and how Steel-LLM's evaluation asks them in a chat. */
+/** The four-option multiple-choice benchmarks, with the chat prompts of Steel-LLM's evaluation. */
 public enum ChoiceExam {
     CMMLU("cmmlu", "test", 64, List.of("stem", "humanities", "social_science", "other", "china_specific")),
     CEVAL("ceval", "val", 1024, List.of("stem", "social_science", "humanities", "other", "hard")),
@@ -27,7 +27,7 @@ public enum ChoiceExam {
     private final List<String> categories;
     private final Map<String, Subject> subjects;
 
-    /** @param name in the exam's language */
+    /** @param name the subject's name in the benchmark's language */
     private record Subject(String name, List<String> categories) {}
 
     ChoiceExam(String key, String split, int answerTokens, List<String> categories) {
@@ -38,7 +38,7 @@ public enum ChoiceExam {
         this.subjects = load("/eval/" + key + "-subjects.tsv");
     }
 
-    /** The exam of a task; empty where it is none of these. */
+    /** Returns the task's benchmark, or empty if it is not one of these. */
     public static Optional<ChoiceExam> of(EvalTask task) {
         return Arrays.stream(values())
                 .filter(exam -> exam.key.equals(task.key()))
@@ -50,12 +50,12 @@ public enum ChoiceExam {
         return key;
     }
 
-    /** The part of the data whose answers are public. */
+    /** The default split, whose answers are public. */
     public String split() {
         return split;
     }
 
-    /** Most tokens of an answer. */
+    /** The maximum number of tokens in an answer. */
     public int answerTokens() {
         return answerTokens;
     }
@@ -65,12 +65,12 @@ public enum ChoiceExam {
         return categories;
     }
 
-    /** The categories of a subject; none of one that the exam does not have. */
+    /** Returns a subject's categories, or an empty list for an unknown subject. */
     public List<String> categoriesOf(String subject) {
         return subjects.containsKey(subject) ? subjects.get(subject).categories : List.of();
     }
 
-    /** What prompts call a subject; one that the exam does not have is called by its key. */
+    /** Returns the subject's name for prompts. An unknown subject uses its key with spaces for underscores. */
     public String nameOf(String subject) {
         return subjects.containsKey(subject) ? subjects.get(subject).name : spaced(subject);
     }
@@ -79,7 +79,7 @@ public enum ChoiceExam {
         return subject.replace('_', ' ');
     }
 
-    /** Whether the answers to a part of the data are kept secret: they are handed in to get a score. */
+    /** Whether the split's answers are not public, so that predictions must be submitted for scoring. */
     public boolean keepsAnswers(String part) {
         return this == CEVAL && part.equals("test");
     }
@@ -89,15 +89,15 @@ public enum ChoiceExam {
         return List.copyOf(subjects.keySet());
     }
 
-    /** Whether a group's score is the share of right questions, and not the mean of its subjects' scores. */
+    /** Whether a group's score is averaged over questions instead of over subjects. */
     public boolean countsQuestions() {
         return this == MMLU;
     }
 
     /**
-     * What the user says in the chat.
+     * Builds the user message for a question.
      *
-     * @param reasoned whether the model is asked to think first, which only C-Eval knows
+     * @param reasoned whether to use the chain-of-thought prompt, which only C-Eval has
      */
     public String question(ChoiceItem item, boolean reasoned) {
         return switch (this) {
@@ -127,7 +127,7 @@ public enum ChoiceExam {
         return text.toString();
     }
 
-    /** The letter that an answer means. */
+    /** Extracts the chosen letter from a response. */
     public Found answer(String response, ChoiceItem item, boolean reasoned) {
         return switch (this) {
             case CMMLU -> CmmluAnswer.of(response.replace("\n", ""), item);
@@ -136,7 +136,7 @@ public enum ChoiceExam {
         };
     }
 
-    /** Lines of a subject's key, its name where that is not the key, and its categories. */
+    /** Loads the subject table. Each line has the key, an optional display name and the categories. */
     private static Map<String, Subject> load(String resource) {
         try (InputStream in = ChoiceExam.class.getResourceAsStream(resource)) {
             if (in == null) {

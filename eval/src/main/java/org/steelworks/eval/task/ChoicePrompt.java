@@ -6,16 +6,18 @@ import java.util.function.ToIntFunction;
 import org.steelworks.eval.task.answer.ChoiceItem;
 
 /**
- * Prompts of one subject of an exam that is asked by letters: a line that names the subject, worked examples, the question; the
- * answer is what follows. Examples that do not fit are left out, all of the longest length at a time; where not even the
- * question fits beside the first line, that line is left out too.
+ * Builds the letter-likelihood prompts of one subject from a header that names the subject, few-shot examples and the
+ * question.
+ *
+ * <p>If a prompt is too long, the longest examples are dropped first, with equally long ones dropped together. If the
+ * header and question alone are too long, the header is dropped too.
  */
 public final class ChoicePrompt {
     /**
-     * A prompt.
+     * A prompt fitted to the context length.
      *
-     * @param examplesLeftOut because the model reads no more
-     * @param headerLeftOut whether the line that names the subject is, too
+     * @param examplesLeftOut the number of dropped examples
+     * @param headerLeftOut whether the header was dropped
      */
     public record Fitted(String text, int examplesLeftOut, boolean headerLeftOut) {}
 
@@ -28,11 +30,11 @@ public final class ChoicePrompt {
     private final ToIntFunction<String> tokens;
 
     /**
-     * Prompts of a subject; what they share is measured here, once.
+     * Counts the tokens of the header and examples once for all prompts.
      *
-     * @param subject its name in the exam's language
-     * @param examples with answers, in order
-     * @param longest most tokens that a prompt may have
+     * @param subject the subject's name in the benchmark's language
+     * @param examples the few-shot examples, in order
+     * @param longest the maximum number of tokens in a prompt
      * @param tokens counts the tokens of a text
      */
     public ChoicePrompt(
@@ -48,7 +50,7 @@ public final class ChoicePrompt {
         return new Part(text, text.isEmpty() ? 0 : tokens.applyAsInt(text));
     }
 
-    /** The prompt of one question. It is longer than it may be only where the question alone is. */
+    /** Builds a question's prompt. It exceeds the limit only if the question alone does. */
     public Fitted of(ChoiceItem item) {
         Part question = part(task.question(item));
         int fixed = header.tokens + question.tokens;
@@ -61,7 +63,7 @@ public final class ChoicePrompt {
         return new Fitted(prompt.append(question.text).toString(), examples.size() - kept.size(), false);
     }
 
-    /** A question with nothing before it. */
+    /** Builds a prompt without header and examples. */
     public Fitted alone(ChoiceItem item) {
         return new Fitted(task.question(item), examples.size(), !header.text.isEmpty());
     }

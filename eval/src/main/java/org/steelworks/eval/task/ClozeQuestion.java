@@ -5,12 +5,13 @@ import java.util.List;
 /**
  * A question whose options are scored as text.
  *
- * @param text comes before each option
- * @param ending follows each option and is scored instead of it, as in WinoGrande; null where the options are scored
- * @param gold index of the correct option
+ * @param text the context before each option
+ * @param ending the text that follows each option and is scored instead of it, as in WinoGrande. Null if the options
+ *     are scored.
+ * @param gold the index of the correct option
  */
 public record ClozeQuestion(String text, List<String> options, String ending, int gold) {
-    /** What the model reads before it is scored, and what is scored. */
+    /** A context and the continuation to score. */
     public record Request(String context, String continuation) {}
 
     public ClozeQuestion {
@@ -23,12 +24,12 @@ public record ClozeQuestion(String text, List<String> options, String ending, in
                 : new Request(text + options.get(option), " " + ending);
     }
 
-    /** As a few-shot example. */
+    /** Formats the question with its answer as a few-shot example. */
     public String solved() {
         return request(gold).context() + request(gold).continuation() + "\n\n";
     }
 
-    /** As people read it. */
+    /** Formats the question for display. */
     public String shown() {
         return ending == null ? text : text + "_ " + ending;
     }

@@ -8,13 +8,13 @@ import org.steelworks.eval.task.answer.PythonSource;
 import org.steelworks.text.PythonText;
 
 /**
- * A Python function to write, as HumanEval has them.
+ * A HumanEval problem: a Python function to complete.
  *
- * @param id such as HumanEval/0
- * @param prompt the program up to the function's body: its head, and a description in triple quotes
- * @param function its name
- * @param solution a right body
- * @param test defines {@code check}, which is given the function
+ * @param id the task id, such as HumanEval/0
+ * @param prompt the program up to the function body, including the signature and docstring
+ * @param function the function's name
+ * @param solution a correct function body
+ * @param test code that defines {@code check}, which takes the function as its argument
  */
 public record CodeProblem(String id, String prompt, String function, String solution, String test) {
     private static final Pattern DESCRIPTION = Pattern.compile("(?:\"\"\"|''')(.*?)(?:\"\"\"|''')", Pattern.DOTALL);
@@ -28,7 +28,7 @@ public record CodeProblem(String id, String prompt, String function, String solu
         }
     }
 
-    /** What is asked: the description, and the program to go on with. */
+    /** The problem statement: the docstring followed by the program to complete. */
     public String text() {
         Matcher description = DESCRIPTION.matcher(prompt);
         return description.find()
@@ -39,9 +39,9 @@ public record CodeProblem(String id, String prompt, String function, String solu
     }
 
     /**
-     * What the user says in the chat.
+     * Builds the user message.
      *
-     * @param text of the problem, or its end
+     * @param text the problem statement, possibly truncated at the start
      */
     public String question(String text) {
         Matcher head = head(prompt, function);
@@ -55,7 +55,7 @@ public record CodeProblem(String id, String prompt, String function, String solu
                 .matcher(prompt);
     }
 
-    /** A program that raises nothing where the body is right. */
+    /** Builds a test program that raises no exception if the body is correct. */
     public String program(String body) {
         return prompt + body + "\n" + test + "\ncheck(" + function + ")";
     }

@@ -3,7 +3,7 @@ package org.steelworks.eval.task;
 import java.util.Arrays;
 import java.util.stream.Collectors;
 
-/** What can be evaluated. */
+/** The supported evaluation tasks. */
 public enum EvalTask {
     /** Chinese multiple choice over 67 subjects. */
     CMMLU("cmmlu"),
@@ -13,7 +13,7 @@ public enum EvalTask {
     MMLU("mmlu"),
     /** Word problems with a number for an answer, in a chat. */
     GSM8K("gsm8k"),
-    /** Python functions to write, which are run, in a chat. */
+    /** Python functions that are generated in chat mode and then tested. */
     HUMANEVAL("humaneval"),
     /** Mean loss over packed validation shards. */
     PERPLEXITY("ppl"),
@@ -40,7 +40,7 @@ public enum EvalTask {
         this.key = key;
     }
 
-    /** Whether it reads any files of the user, and not those of a known data set. */
+    /** Whether the task reads arbitrary user files instead of a known data set. */
     public boolean readsOwnFiles() {
         return this == BITS_PER_BYTE || this == EXAMPLES;
     }
@@ -51,9 +51,9 @@ public enum EvalTask {
     }
 
     /**
-     * The task of that name.
+     * Returns the task with the given name.
      *
-     * @throws IllegalArgumentException naming the supported ones
+     * @throws IllegalArgumentException if there is none. The message lists the supported tasks.
      */
     public static EvalTask of(String name) {
         for (EvalTask task : values()) {

@@ -1,19 +1,19 @@
 package org.steelworks.eval.task;
 
-/** How much of a text has to go so that a model can read the rest. */
+/** Finds the smallest truncation that makes a text fit the context length, by binary search. */
 public final class LeastCut {
     private LeastCut() {}
 
-    /** Whether a text fits without so many of its first characters. */
+    /** Tests whether a text fits after removing the given number of characters. */
     @FunctionalInterface
     public interface Fits<E extends Exception> {
         boolean without(int characters) throws E;
     }
 
     /**
-     * The least number that has to go.
+     * Returns the minimum number of characters to remove.
      *
-     * @param most that can go; the result where less is not enough, whether this is or not
+     * @param most the upper bound. It is returned untested if no smaller number is enough.
      */
     public static <E extends Exception> int of(int most, Fits<E> fits) throws E {
         int enough = most;

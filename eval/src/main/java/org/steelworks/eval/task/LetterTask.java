@@ -7,8 +7,8 @@ import org.steelworks.eval.task.answer.ChoiceItem;
 import org.steelworks.text.PythonText;
 
 /**
- * The ways in which exams are asked by letters: the answer is the letter that the model finds most likely behind the question.
- * Texts, names and versions are those of Steel-LLM's evaluation and of lm-eval 0.4.13.
+ * The prompt formats for letter-likelihood evaluation, in which the answer is the most likely letter after the
+ * question. Prompts, names and versions match Steel-LLM's evaluation and lm-eval 0.4.13.
  */
 public enum LetterTask {
     CMMLU(ChoiceExam.CMMLU, Style.ORIGINAL, "cmmlu", "1.0", new Wording(Wording.CMMLU, "题目：", "答案是：", "")),
@@ -29,10 +29,12 @@ public enum LetterTask {
                     "The following are multiple choice questions (with answers) about %s.\n\n", "", "Answer:", " "));
 
     /**
-     * @param header stands before everything and names the subject
-     * @param lead stands before a question
-     * @param cue stands where the answer is to follow
-     * @param gap between the cue and the letter
+     * The fixed texts of a prompt.
+     *
+     * @param header the opening text, which names the subject
+     * @param lead the text before each question
+     * @param cue the text that asks for the answer
+     * @param gap the separator between the cue and the letter
      */
     private record Wording(String header, String lead, String cue, String gap) {
         static final String CMMLU = "以下是关于%s的单项选择题，请直接给出正确答案的选项。\n\n";
@@ -52,7 +54,7 @@ public enum LetterTask {
         this.wording = wording;
     }
 
-    /** How an exam is asked by letters in that style; empty where the style does not know it so. */
+    /** Returns the benchmark's letter-likelihood task in the given style, or empty if the style has none. */
     public static Optional<LetterTask> of(ChoiceExam exam, Style style) {
         return Arrays.stream(values())
                 .filter(task -> task.exam == exam && task.style == style)
@@ -64,44 +66,44 @@ public enum LetterTask {
     }
 
     /**
-     * The name of the whole in results.
+     * Returns the name of the overall group in results.
      *
-     * @param part of the exam's data that is asked
+     * @param part the evaluated split
      */
     public String key(String part) {
         return part.equals(exam.split()) ? key : exam.key() + "_" + part;
     }
 
-    /** Of the wording; numbers of different versions cannot be compared. */
+    /** The prompt version. Scores of different versions are not comparable. */
     public String version() {
         return version;
     }
 
-    /** Of the score of the whole. */
+    /** The version of the overall group's score. */
     public String groupVersion() {
         return this == MMLU_LM_EVAL ? "2" : version;
     }
 
-    /** Names of the scores of a question, all with one value: letters are equally long, so none gains by its length. */
+    /** The metric names. They all have the same value, because length normalization has no effect on single letters. */
     public List<String> metrics() {
         return this == CMMLU_LM_EVAL || this == CEVAL_LM_EVAL ? List.of("acc", "acc_norm") : List.of("acc");
     }
 
-    /** Whether a user says all this in a chat, and the letter begins the answer. */
+    /** Whether the prompt is sent as a user message, so that the letter starts the assistant's answer. */
     public boolean inChat() {
         return this == CEVAL;
     }
 
     /**
-     * What stands before everything.
+     * Returns the opening text of a prompt.
      *
-     * @param subject its name in the exam's language
+     * @param subject the subject's name in the benchmark's language
      */
     public String header(String subject) {
         return wording.header.formatted(subject);
     }
 
-    /** A question, up to where the answer follows. */
+    /** Formats a question up to and including the answer cue. */
     public String question(ChoiceItem item) {
         String question = style == Style.LM_EVAL ? PythonText.strip(item.question()) : item.question();
         StringBuilder text = new StringBuilder(wording.lead).append(question);
@@ -114,12 +116,12 @@ public enum LetterTask {
         return text.append('\n').append(wording.cue).toString();
     }
 
-    /** A question with its answer, as it stands before others. */
+    /** Formats a question with its answer as a few-shot example. */
     public String example(ChoiceItem item) {
         return question(item) + answer(item.letter()) + "\n\n";
     }
 
-    /** A letter as it follows a question. */
+    /** Formats a letter as the continuation of a question. */
     public String answer(String letter) {
         return wording.gap + letter;
     }

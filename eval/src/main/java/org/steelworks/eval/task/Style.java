@@ -3,11 +3,11 @@ package org.steelworks.eval.task;
 import java.util.Arrays;
 import java.util.stream.Collectors;
 
-/** Whose questions an exam is asked with. */
+/** The prompt style of a benchmark. */
 public enum Style {
-    /** Those of Steel-LLM's evaluation. */
+    /** The prompts of Steel-LLM's evaluation. */
     ORIGINAL("original"),
-    /** Those of lm-eval 0.4.13: what others compare their numbers with. */
+    /** The prompts of lm-eval 0.4.13, for comparison with published scores. */
     LM_EVAL("lm-eval");
 
     private final String key;
@@ -22,9 +22,9 @@ public enum Style {
     }
 
     /**
-     * The style of that name.
+     * Returns the style with the given name.
      *
-     * @throws IllegalArgumentException naming all
+     * @throws IllegalArgumentException if there is none. The message lists all styles.
      */
     public static Style of(String name) {
         return Arrays.stream(values())

@@ -1,2 +1,2 @@
-/** Tasks: their items and the prompts made of them. Pure. */
+/** Evaluation tasks, their questions and their prompts. Pure. */
 package org.steelworks.eval.task;

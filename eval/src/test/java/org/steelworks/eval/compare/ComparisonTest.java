@@ -15,7 +15,7 @@ import org.junit.jupiter.api.io.TempDir;
 class ComparisonTest {
     private static final String BY_LETTERS = "{\"style\":\"original\",\"split\":\"test\",\"num_fewshot\":0}";
     private static final String WITH_EXAMPLES = "{\"style\":\"original\",\"split\":\"test\",\"num_fewshot\":5}";
-    /** As written before there were styles. */
+    /** The task settings of older results files, which have no style. */
     private static final String OLD = "{\"num_fewshot\":0}";
 
     @TempDir
@@ -42,7 +42,7 @@ class ComparisonTest {
         Comparison comparison = compare();
         ComparedTask arts = comparison.tasks().get(0);
 
-        // a: only the first, b: both, d: only the second; x is a question of the second alone
+        // correct on a: the first model, on b: both, on d: the second. Only the second evaluation has x.
         assertThat(arts.tally()).isEqualTo(new Tally(1, 1, 1, 0));
         assertThat(arts.first()).isEqualTo(0.5);
         assertThat(arts.second()).isEqualTo(0.5);

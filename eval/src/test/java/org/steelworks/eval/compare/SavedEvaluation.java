@@ -9,7 +9,7 @@ import java.nio.file.Path;
 import java.util.Locale;
 import org.steelworks.eval.result.ResultFiles;
 
-/** Files as {@code steel eval} writes them, with as much in them as a test says. */
+/** Builds minimal result files in the format of {@code steel eval}. */
 final class SavedEvaluation {
     static final String TIME = "2026-01-02T03-04-05.000006";
     private static final ObjectMapper JSON = new ObjectMapper();
@@ -26,7 +26,7 @@ final class SavedEvaluation {
     /**
      * Adds a task.
      *
-     * @param verdicts a letter for each question, which is its text, too: a capital one was answered rightly
+     * @param verdicts one letter per question, also used as the question's text. Upper case means a correct answer.
      */
     SavedEvaluation task(String name, String settings, String verdicts) throws IOException {
         StringBuilder lines = new StringBuilder();

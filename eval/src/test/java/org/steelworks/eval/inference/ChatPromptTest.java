@@ -31,7 +31,7 @@ import org.steelworks.text.chat.template.value.RefusedConversation;
 import org.steelworks.text.tokens.InvalidTokenizer;
 import org.steelworks.text.tokens.Tokenizer;
 
-/** With a tokenizer whose ids are bytes, but for the special tokens 259 to 261 and a few merges. */
+/** Uses a tokenizer whose ids are bytes, except for the special tokens 259 to 261 and a few merges. */
 class ChatPromptTest {
     private static final Clock CLOCK = Clock.fixed(Instant.parse("2025-03-07T14:05:09Z"), ZoneOffset.UTC);
     private static final int START = 260;

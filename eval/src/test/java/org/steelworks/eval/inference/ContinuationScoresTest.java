@@ -16,7 +16,7 @@ class ContinuationScoresTest {
     @TempDir
     private Path folder;
 
-    /** The loss over a text, as training computes it, is the same sum by another way. */
+    /** The reference is the training loss, which computes the same sum by a different code path. */
     @Test
     void continuationsOfSeveralTokensAreSummed() throws IOException {
         int[] prompt = {11, 12, 13, 14, 15};

@@ -18,7 +18,10 @@ class LikelihoodsTest {
     @TempDir
     private Path folder;
 
-    /** The CPU decoder computes the first model and libtorch the second. The reference is the loss, which sums in another way. */
+    /**
+     * The CPU decoder runs the first model and libtorch the second. The reference is the loss, which uses a different
+     * code path.
+     */
     @ParameterizedTest
     @ValueSource(strings = {"raw_raw", "raw_senet"})
     void continuationsEqualTheLossWhateverTheyShare(String variant) throws IOException {

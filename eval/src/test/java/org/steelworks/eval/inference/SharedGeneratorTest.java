@@ -27,7 +27,7 @@ class SharedGeneratorTest {
 
     private static final Generator.Request REQUEST = new Generator.Request(4, Sampling.GREEDY, Set.of());
 
-    /** Takes no news of a failure, as a reader that has gone does. */
+    /** A listener that throws from {@code onFailure}, like one whose client has disconnected. */
     private record Gone(CompletableFuture<String> heard) implements WritingListener {
         @Override
         public boolean onToken(Completion.Token token) {

@@ -13,7 +13,7 @@ import org.steelworks.gpu.tensor.FlatVectors;
 import org.steelworks.gpu.tensor.Placement;
 
 class TorchBackendTest {
-    /** Its head is rounded in more than one piece. */
+    /** The LM head is large enough to be converted to bf16 in several pieces. */
     private static final ModelSpec MODEL = ModelSpec.builder()
             .vocabSize(9000)
             .hiddenSize(32)

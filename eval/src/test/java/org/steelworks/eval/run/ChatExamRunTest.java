@@ -24,7 +24,10 @@ import org.steelworks.eval.task.ChoiceExam;
 import org.steelworks.eval.task.EvalTask;
 import org.steelworks.eval.task.answer.ChoiceItem;
 
-/** A model with random weights takes exams in a chat: what it says is nonsense, and what becomes of it is not. */
+/**
+ * Runs chat benchmarks on a model with random weights. Its answers are nonsense, so the tests check how they are graded
+ * and recorded.
+ */
 class ChatExamRunTest {
     private static final ObjectMapper JSON = new ObjectMapper();
 
@@ -127,7 +130,7 @@ class ChatExamRunTest {
         assertThat(lines(report.samples().get(0))).containsExactlyElementsOf(JSON.readTree(alone.toString()));
     }
 
-    /** No header, numbers for answers, tabs, gzip: the same questions. */
+    /** The same question is read without a header, with numeric answers, from TSV and from gzip. */
     @Test
     void filesAreReadInTheFormsInWhichTheyArePublished() throws IOException {
         write("a/test/anatomy_test.csv", "Which one?,w,x,y,z,C\n");

@@ -100,7 +100,10 @@ class ClozeRunTest {
                 .containsExactly("acc_norm", "acc_norm", "acc_norm", "acc_norm", "acc", "acc_norm");
     }
 
-    /** Each byte costs this random model about 6 nats, so the short option is likelier, and the long one per character. */
+    /**
+     * Each byte costs this random model about 6 nats. The short option therefore wins on total likelihood, and the long
+     * one per character.
+     */
     @Test
     void longPromptsAreCutAndLengthNormalizationCanChangeTheAnswer() throws IOException {
         write("valid.jsonl", "{'goal': '" + "x".repeat(300) + "', 'sol1': 'a', 'sol2': 'abcdefghij', 'label': 1}");

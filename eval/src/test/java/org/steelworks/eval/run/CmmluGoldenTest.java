@@ -25,7 +25,10 @@ import org.steelworks.eval.task.LetterTask;
 import org.steelworks.eval.task.answer.ChoiceItem;
 import org.steelworks.text.tokens.Tokenizer;
 
-/** Against the original's evaluation: prompts and their ids exactly, logits and probabilities within its bounds. */
+/**
+ * Compares with Steel-LLM's evaluation. Prompts and token ids must match exactly, and logits and probabilities within
+ * the recorded tolerances.
+ */
 @Tag("goldens")
 class CmmluGoldenTest {
     private static final ObjectMapper JSON = new ObjectMapper();

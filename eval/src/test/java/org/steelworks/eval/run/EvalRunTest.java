@@ -247,7 +247,7 @@ class EvalRunTest {
                 .tasks()
                 .get(0);
 
-        // the manifest's bound for the loss of a forward pass against PyTorch
+        // the manifest's tolerance for the forward loss against PyTorch
         assertThat(score.metrics().get("loss_per_token")).isCloseTo(shards.loss(), within(6.8e-6));
         assertThat(score.metrics().get("perplexity"))
                 .isEqualTo(Math.exp(score.metrics().get("loss")));
@@ -287,7 +287,7 @@ class EvalRunTest {
         assertThat(lines.get(5).path("examples_left_out").asInt()).isEqualTo(1);
         assertThat(lines.get(5).path("description_left_out").asInt()).isEqualTo(1);
         assertThat(lines.get(5).path("question_cut").asInt()).isZero();
-        // 256 bytes: 43 are "题目：", "\nA. 1" to "\nD. 4" and "\n答案是：" but for 1; 3 is "尾"
+        // the 256 bytes include 42 for "题目：", "\nA. 1" to "\nD. 4" and "\n答案是：", and 3 for "尾"
         String prompt =
                 lines.get(6).path("arguments").path("gen_args_0").path("arg_0").asText();
         assertThat(prompt.getBytes(StandardCharsets.UTF_8)).hasSizeBetween(254, 256);
@@ -313,7 +313,7 @@ class EvalRunTest {
 
         List<JsonNode> lines = lines(report.samples().get(0));
         assertThat(lines.get(0).has("options_cut")).isFalse();
-        // 256 bytes: 42 are "题目：", "\nA. " to "\nD. 4" and "\n答案是："
+        // the 256 bytes include "题目：", "\nA. " to "\nD. 4" and "\n答案是："
         JsonNode cut = lines.get(5);
         assertThat(cut.path("question_cut").asInt()).isEqualTo(1);
         String prompt = cut.path("arguments").path("gen_args_0").path("arg_0").asText();

@@ -20,7 +20,7 @@ import org.steelworks.eval.fixture.TinyModel;
 import org.steelworks.eval.score.ScoreReport;
 import org.steelworks.eval.task.EvalTask;
 
-/** A model with random weights writes functions; its answers are then replaced by better ones and scored again. */
+/** A model with random weights generates functions. Its answers are then replaced with correct ones and rescored. */
 class HumanEvalRunTest {
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final String GROW = "def grow(n):\n    '''Adds 1.'''\n";

@@ -25,7 +25,7 @@ import org.steelworks.eval.task.EvalTask;
 import org.steelworks.eval.task.Style;
 import org.steelworks.text.tokens.Tokenizer;
 
-/** Exams by letters in their styles, with a model of random weights that reads bytes. */
+/** Tests letter-likelihood evaluation in each style, using a byte-level model with random weights. */
 class LetterExamRunTest {
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final PromptOptions LM_EVAL = new PromptOptions(false, false, false, true, Style.LM_EVAL, "");

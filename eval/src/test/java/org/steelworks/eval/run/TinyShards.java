@@ -18,9 +18,9 @@ import org.steelworks.data.shard.format.TokenType;
 import org.steelworks.eval.fixture.TinyModel;
 
 /**
- * The batch whose loss PyTorch computed, as a folder of shards: two blocks of 49 tokens, of which id 500 pads.
+ * The PyTorch reference batch as a folder of shards: two blocks of 49 tokens, with padding id 500.
  *
- * @param loss mean over all targets that do not pad
+ * @param loss PyTorch's mean loss over all non-padding targets
  */
 record TinyShards(double loss) {
     private static final int LENGTH = 48;

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Programs that mean harm, in the real cage. What they aim at is made by the test. */
+/** Runs hostile programs in the real sandbox. The tests create all of their targets. */
 class PythonSandboxTest {
     private static PythonSandbox sandbox;
 
@@ -34,13 +34,13 @@ class PythonSandboxTest {
 
     @AfterEach
     void nothingIsLeftRunning() {
-        // an orphan that has ended has no command, and counts as alive until process 1 collects it
+        // an exited orphan has no command, but counts as alive until process 1 reaps it
         List<ProcessHandle> left = ProcessHandle.current().descendants().toList();
         await().pollDelay(Duration.ZERO).atMost(Duration.ofSeconds(2)).untilAsserted(() -> assertThat(left)
                 .allMatch(process -> process.info().command().isEmpty()));
     }
 
-    /** What a program does outside, where nothing holds it: the test would notice a hole. */
+    /** Runs a program without the sandbox, as a control that shows that the test would detect an escape. */
     private static int outside(String program) throws IOException, InterruptedException {
         return new ProcessBuilder("/usr/bin/python3", "-c", program)
                 .redirectError(ProcessBuilder.Redirect.DISCARD)

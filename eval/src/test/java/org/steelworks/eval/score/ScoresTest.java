@@ -8,7 +8,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class ScoresTest {
-    /** Bound for fp64 arithmetic of a few operations. */
+    /** The tolerance for a few fp64 operations. */
     private static final double ROUNDING = 1e-12;
 
     @Test

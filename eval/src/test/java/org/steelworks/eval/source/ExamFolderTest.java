@@ -298,7 +298,7 @@ class ExamFolderTest {
         assertThatThrownBy(() -> ceval("val", 0)).hasMessageContaining("law_val.csv, line 2: has no answer");
     }
 
-    /** All parts in one folder; questions without a part's name are no examples. */
+    /** All splits are in one folder. A file without a split suffix is not used for few-shot examples. */
     @Test
     void partsMayLieTogether() throws IOException {
         write("law_val.csv", "id,question,A,B,C,D,answer\n0,一,a,b,c,d,A\n");

@@ -16,7 +16,7 @@ class CodeProblemTest {
     private static final String PROMPT =
             "import math\n\n\ndef grow(n: int) -> int :  \n    \"\"\" Grows n.\n      >>> grow(1)\n    2\n    \"\"\"\n";
 
-    /** What the original's program asks for the same lines. */
+    /** The expected prompt is the one that Steel-LLM's script builds for this problem. */
     @Test
     void theFunctionIsNamedAndDescribedBeforeItsBeginning() {
         CodeProblem problem = new CodeProblem("t/0", PROMPT, "grow", "    return n + 1\n", "def check(f): pass");
@@ -39,7 +39,7 @@ class CodeProblemTest {
         }
     }
 
-    /** Invented answers made of pieces at random, and the code that the original's function finds in them. */
+    /** Compares with the code that Steel-LLM extracts from randomly assembled synthetic answers. */
     @Test
     void theOriginalFindsTheSameCode() throws IOException {
         ObjectMapper json = new ObjectMapper();

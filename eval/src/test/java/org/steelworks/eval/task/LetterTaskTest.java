@@ -9,10 +9,10 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.steelworks.eval.task.answer.ChoiceItem;
 import org.steelworks.text.PythonText;
 
-/** Prompts against those that lm-eval 0.4.13 and Steel-LLM's evaluation make of the same invented questions. */
+/** Compares the prompts for synthetic questions with those of lm-eval 0.4.13 and Steel-LLM's evaluation. */
 class LetterTaskTest {
     private static final ChoiceItem EXAMPLE = new ChoiceItem("e", "冬天冷吗", List.of("冷", "热", "红", "甜"), 0);
-    /** With an ideographic space at its end, which lm-eval removes. */
+    /** The question ends with an ideographic space, which lm-eval strips. */
     private static final ChoiceItem QUESTION = new ChoiceItem("q", "天上有什么？\u3000", List.of("云", "鱼", "树", "石"), 0);
 
     private static final String SHOWN = "冬天冷吗\nA. 冷\nB. 热\nC. 红\nD. 甜\n";

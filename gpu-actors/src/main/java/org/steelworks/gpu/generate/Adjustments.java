@@ -3,14 +3,14 @@ package org.steelworks.gpu.generate;
 import java.util.Map;
 
 /**
- * What is added to the logits of single tokens before one is chosen.
+ * Per-token logit adjustments applied before sampling.
  *
- * @param frequencyPenalty taken off a token's logit for each time that it was written; the prompt does not count
- * @param presencePenalty taken off once where it was written at all
- * @param bias added to the logits of these ids
+ * @param frequencyPenalty subtracted from a token's logit for each time it was generated. The prompt does not count.
+ * @param presencePenalty subtracted once if the token was generated at all
+ * @param bias the values added to the logits, by token id
  */
 public record Adjustments(double frequencyPenalty, double presencePenalty, Map<Integer, Double> bias) {
-    /** Nothing is added. */
+    /** No adjustments. */
     public static final Adjustments NONE = new Adjustments(0, 0, Map.of());
 
     public Adjustments {
@@ -22,9 +22,9 @@ public record Adjustments(double frequencyPenalty, double presencePenalty, Map<I
     }
 
     /**
-     * Changes the logits in place.
+     * Adjusts the logits in place.
      *
-     * @param written tokens of the answer so far
+     * @param written the tokens generated so far
      */
     void apply(float[] logits, int[] written) {
         bias.forEach((id, value) -> logits[id] = (float) (logits[id] + value));

@@ -10,10 +10,11 @@ import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.gpu.model.ComputeCancelled;
 
 /**
- * Generates any number of sequences side by side. Each round prefills a chunk of a prompt, or several short ones, and decodes a token
- * of as many sequences as there are rows. Sequences take turns. No sequence depends on the others. Device thread only.
+ * Generates any number of sequences with continuous batching. Each round prefills one chunk of a prompt, or several
+ * short prompts, and then decodes one token for each batch row. Sequences are scheduled round-robin, and no sequence's
+ * output depends on the others. Device thread only.
  *
- * @param <S> the decoder's sequences
+ * @param <S> the decoder's sequence type
  */
 public final class BatchGenerator<S> implements AutoCloseable {
     /** A round prefills prompts until it has computed this many tokens. */
@@ -27,7 +28,7 @@ public final class BatchGenerator<S> implements AutoCloseable {
     private final Deque<Open<S>> reading = new ArrayDeque<>();
     private final Deque<Open<S>> writing = new ArrayDeque<>();
 
-    /** @param rows sequences that are computed at once */
+    /** @param rows the batch size of a decoding step */
     public BatchGenerator(Decoder<S> decoder, int rows) {
         if (rows < 1) {
             throw new IllegalArgumentException("rows " + rows + " must be at least 1");
@@ -37,17 +38,20 @@ public final class BatchGenerator<S> implements AutoCloseable {
         this.rows = rows;
     }
 
-    /** Most tokens that can follow a prompt; the last one is not read any more. */
+    /**
+     * Caps the requested new tokens to the context length. The last token needs no position, because it is never fed
+     * back.
+     */
     public static int room(ModelSpec spec, int promptLength, int wanted) {
         return Math.min(wanted, spec.maxPositions() - promptLength + 1);
     }
 
-    /** Most positions that a sequence has while it is generated. */
+    /** The maximum number of KV cache positions that a sequence needs. */
     public static int capacity(ModelSpec spec, int promptLength, int wanted) {
         return promptLength + Math.max(0, room(spec, promptLength, wanted) - 1);
     }
 
-    /** Takes a text in; {@link #advance} writes it. */
+    /** Adds a sequence. Call {@link #advance} to generate it. */
     public void begin(int[] prompt, Generator.Request request, WritingListener listener, BooleanSupplier cancelled) {
         if (prompt.length == 0 || prompt.length > spec.maxPositions()) {
             throw new IllegalArgumentException("a prompt of " + prompt.length + " tokens must have 1 .. "
@@ -59,12 +63,12 @@ public final class BatchGenerator<S> implements AutoCloseable {
                 decoder.open(prompt, capacity(spec, prompt.length, wanted), request.promptAlternatives()), text));
     }
 
-    /** Texts that are not finished. */
+    /** The number of unfinished sequences. */
     public int open() {
         return reading.size() + writing.size();
     }
 
-    /** One round. */
+    /** Runs one round of prefill and decoding. */
     public void advance() {
         for (int tokens = 0; tokens < PREFILL_TOKENS && !reading.isEmpty(); ) {
             Open<S> next = reading.remove();
@@ -148,7 +152,7 @@ public final class BatchGenerator<S> implements AutoCloseable {
         open.text.listener.onFailure(cause);
     }
 
-    /** Ends all texts, and empties the decoder's prefix cache. */
+    /** Cancels all sequences and clears the decoder's prefix cache. */
     @Override
     public void close() {
         for (Deque<Open<S>> texts : List.of(reading, writing)) {

@@ -4,10 +4,10 @@ import org.steelworks.gpu.plan.DecodingPlan;
 import org.steelworks.gpu.tensor.Placement;
 
 /**
- * How libtorch cuts a prompt into passes. Prompts share whole chunks only.
+ * The chunk sizes of prefill with libtorch. Prompts can share only whole chunks.
  *
- * @param wide tokens of a chunk, as long as the prompt has so many left
- * @param narrow tokens of the chunks after those
+ * @param wide the chunk size while at least this many tokens remain
+ * @param narrow the chunk size for the remainder
  */
 record Chunking(int wide, int narrow) {
     /** On a GPU, a pass costs the same kernel launches for any number of tokens. */

@@ -4,29 +4,29 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What a model wrote.
+ * The output of one generation.
  *
- * @param tokens in order, the stop token included where one ended it
- * @param end why it ended
+ * @param tokens the generated tokens in order, including any stop token
+ * @param end the finish reason
  */
 public record Completion(List<Token> tokens, End end) {
     /**
-     * One token.
+     * A generated token.
      *
-     * @param id vocabulary id
-     * @param alternatives what the model thought of it; empty unless asked for
+     * @param id the token id
+     * @param alternatives the log-probabilities of this token and the most likely ones, or empty if not requested
      */
     public record Token(int id, Optional<TopLogProbs> alternatives) {}
 
     /** Why a completion ended. */
     public enum End {
-        /** The model wrote a stop token, or completed the text that its filter allows. */
+        /** The model generated a stop token or completed the text that its filter allows. */
         STOP_TOKEN,
-        /** As many tokens as were asked for. */
+        /** The requested number of tokens was generated. */
         LENGTH,
-        /** The model's longest sequence is reached. */
+        /** The model's context length was reached. */
         MAX_POSITIONS,
-        /** The listener wanted no more. */
+        /** The listener stopped generation. */
         LISTENER
     }
 
@@ -34,7 +34,6 @@ public record Completion(List<Token> tokens, End end) {
         tokens = List.copyOf(tokens);
     }
 
-    /** The ids alone. */
     public int[] ids() {
         return tokens.stream().mapToInt(Token::id).toArray();
     }

@@ -4,7 +4,7 @@ import java.util.Arrays;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 
-/** One text of a {@link BatchGenerator}: its tokens so far, and what comes next. Device thread only. */
+/** The tokens and sampling state of one sequence in a {@link BatchGenerator}. Device thread only. */
 final class DecodeState {
     /** New tokens that fit before the array grows. */
     private static final int FIRST_ROOM = 64;
@@ -17,7 +17,7 @@ final class DecodeState {
     private int[] tokens;
     private int length;
 
-    /** @param room most tokens that it may write */
+    /** @param room the maximum number of tokens to generate */
     DecodeState(
             int room, int[] prompt, Generator.Request request, WritingListener listener, BooleanSupplier cancelled) {
         this.promptLength = prompt.length;
@@ -29,12 +29,12 @@ final class DecodeState {
         this.length = prompt.length;
     }
 
-    /** The token that the model has to read next. */
+    /** The input token of the next decoding step. */
     int last() {
         return tokens[length - 1];
     }
 
-    /** Chooses a token after the logits of its place and tells the listener; gives why the text ends with it, if it does. */
+    /** Samples the next token and passes it to the listener. Returns the finish reason if the sequence ends with it. */
     Optional<Completion.End> choose(float[] logits) {
         int written = length - promptLength;
         int[] context = Arrays.copyOf(tokens, length);
@@ -59,7 +59,7 @@ final class DecodeState {
         return written + 1 < room ? Optional.empty() : Optional.of(full());
     }
 
-    /** Why it ends where it has no room left. */
+    /** The finish reason when the token limit is reached. */
     Completion.End full() {
         return room == request.maxNewTokens() ? Completion.End.LENGTH : Completion.End.MAX_POSITIONS;
     }

@@ -6,35 +6,35 @@ import java.util.function.BooleanSupplier;
 import org.steelworks.core.spec.ModelSpec;
 
 /**
- * A model that reads and extends sequences, with its prefix cache. One thread.
+ * Prefills and decodes sequences with a model and its prefix cache. Not thread-safe.
  *
  * @param <S> a sequence and its KV cache
  */
 public interface Decoder<S> {
     /**
-     * What a call of {@link #prefill} did.
+     * The result of one {@link #prefill} call.
      *
-     * @param tokens that were computed
-     * @param logits after the prompt; null while there is more to read
-     * @param scores of each token of the prompt but the first; empty unless they were asked for
+     * @param tokens the number of tokens computed
+     * @param logits the next-token logits, or null if the prompt is not fully prefilled yet
+     * @param scores the log-probabilities of each prompt token except the first, or empty if not requested
      */
     record Prefilled(int tokens, float[] logits, List<TopLogProbs> scores) {}
 
     ModelSpec spec();
 
     /**
-     * A sequence that has read nothing yet. It ends with {@link #finish} or {@link #discard}.
+     * Creates a sequence with an empty KV cache. Release it with {@link #finish} or {@link #discard}.
      *
-     * @param capacity the most positions that it will have
-     * @param scored how many alternatives each score of the prompt has; negative for no scores
+     * @param capacity the maximum number of positions
+     * @param scored the number of top log-probabilities per prompt token, or negative to skip scoring the prompt
      */
     S open(int[] prompt, int capacity, int scored);
 
-    /** Reads the next chunk of the prompt. A common prefix may be taken from the other open sequences. */
+    /** Prefills the next chunk of the prompt. It may reuse a prefix shared with one of the other active sequences. */
     Prefilled prefill(S sequence, Collection<S> others, BooleanSupplier cancelled);
 
     /**
-     * Reads one token of each sequence, and returns the logits after each.
+     * Feeds one token to each sequence and returns the next-token logits of each.
      *
      * @param rows the batch size, which is at least the number of sequences
      */
@@ -48,7 +48,7 @@ public interface Decoder<S> {
     /** Empties the prefix cache. */
     void clear();
 
-    /** Reads a whole prompt. */
+    /** Prefills a whole prompt and then releases its sequence to the prefix cache. */
     default Prefilled read(int[] prompt, int scored, BooleanSupplier cancelled) {
         S sequence = open(prompt, prompt.length, scored);
         Prefilled read;

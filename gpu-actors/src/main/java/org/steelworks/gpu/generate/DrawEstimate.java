@@ -19,7 +19,7 @@ final class DrawEstimate {
     private final float[] scaled;
     private final double largest;
     private final double margin;
-    /** Tokens further below the largest logit have no weight. */
+    /** Tokens more than this far below the largest logit have zero weight. */
     private double reach = FastExp.REACH;
     /** Tokens of a lower {@link SamplingRule#rank} have no weight. */
     private long lowestRank = Long.MIN_VALUE;

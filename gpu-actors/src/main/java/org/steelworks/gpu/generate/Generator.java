@@ -6,17 +6,17 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 
-/** Writes one text at a time. A function of weights, prompt and request. Device thread only. */
+/** Generates one sequence at a time. The output depends only on the weights, prompt and request. Device thread only. */
 public final class Generator {
     /**
-     * What to write.
+     * A generation request.
      *
-     * @param maxNewTokens at most so many tokens; 0 only scores the prompt
-     * @param sampling how each is chosen
-     * @param stopIds tokens after which it ends; they stay in the output
-     * @param alternatives how many of the most likely tokens are told with each new one; negative for no probabilities at all
-     * @param promptAlternatives the same for the tokens of the prompt
-     * @param filter restricts the tokens; a request with a filter serves one sequence only
+     * @param maxNewTokens the maximum number of tokens to generate. 0 only scores the prompt.
+     * @param sampling the sampling settings
+     * @param stopIds the tokens that end generation. They are included in the output.
+     * @param alternatives the number of top log-probabilities per generated token, or negative for no log-probabilities
+     * @param promptAlternatives the same for the prompt tokens
+     * @param filter restricts the tokens. A request with a filter can be used for only one sequence.
      */
     public record Request(
             int maxNewTokens,
@@ -32,28 +32,28 @@ public final class Generator {
             stopIds = Set.copyOf(stopIds);
         }
 
-        /** Without a filter. */
+        /** Creates a request without a token filter. */
         public Request(
                 int maxNewTokens, Sampling sampling, Set<Integer> stopIds, int alternatives, int promptAlternatives) {
             this(maxNewTokens, sampling, stopIds, alternatives, promptAlternatives, Optional.empty());
         }
 
-        /** Without probabilities. */
+        /** Creates a request without log-probabilities or a token filter. */
         public Request(int maxNewTokens, Sampling sampling, Set<Integer> stopIds) {
             this(maxNewTokens, sampling, stopIds, -1, -1);
         }
     }
 
-    /** Hears every token at once; false ends the completion. */
+    /** Receives each token as soon as it is generated. Returning false stops generation. */
     @FunctionalInterface
     public interface TokenListener {
-        /** Wants all. */
+        /** Never stops generation. */
         TokenListener ALL = token -> true;
 
         boolean onToken(Completion.Token token);
     }
 
-    /** Keeps what it hears, for the caller who waits. */
+    /** Collects the tokens and the outcome for the blocked caller. */
     private static final class Collector implements WritingListener {
         private final TokenListener listener;
         private final List<Completion.Token> tokens = new ArrayList<>();
@@ -88,7 +88,7 @@ public final class Generator {
         this.decoder = decoder;
     }
 
-    /** Continues {@code prompt}. */
+    /** Generates a completion of {@code prompt}. */
     public Completion generate(int[] prompt, Request request, TokenListener listener, BooleanSupplier cancelled) {
         Collector collector = new Collector(listener);
         BatchGenerator<?> texts = new BatchGenerator<>(decoder, 1);

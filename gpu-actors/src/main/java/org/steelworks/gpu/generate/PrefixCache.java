@@ -8,12 +8,12 @@ import java.util.function.ToIntFunction;
 import java.util.stream.Stream;
 
 /**
- * The sequences that were used last, within a number of bytes. One thread.
+ * Caches the most recently finished sequences within a byte budget, for prefix reuse. Not thread-safe.
  *
  * @param <S> a sequence and its KV cache
  */
 final class PrefixCache<S> {
-    /** Each prompt is compared with all kept sequences. */
+    /** Bounds the lookup cost, since each prompt is compared with every cached sequence. */
     private static final int MAX_SEQUENCES = 256;
 
     private record Kept<S>(S sequence, long bytes) {}
@@ -28,7 +28,7 @@ final class PrefixCache<S> {
         this.free = free;
     }
 
-    /** Keeps a finished sequence, or frees it. */
+    /** Caches a finished sequence, evicting the oldest as needed. Frees the sequence if it exceeds the whole budget. */
     void keep(S sequence, long bytes) {
         if (bytes > room) {
             free.accept(sequence);
@@ -43,7 +43,10 @@ final class PrefixCache<S> {
         }
     }
 
-    /** The open or kept sequence that shares the most positions, if that is more than {@code least}; otherwise null. */
+    /**
+     * Returns the active or cached sequence with the longest shared prefix, or null if none shares more than
+     * {@code least} positions.
+     */
     S longest(Collection<S> open, ToIntFunction<S> shared, int least) {
         S best = null;
         int most = least;

@@ -1,16 +1,16 @@
 package org.steelworks.gpu.generate;
 
 /**
- * How the next token is chosen.
+ * The settings for sampling the next token.
  *
- * @param temperature divides the logits; 0 takes the most likely token
- * @param topK keeps this many of the largest logits, and those equal to the last of them; 0 keeps all
- * @param topP keeps the most likely tokens whose probabilities reach this sum; 1 keeps all
- * @param minP keeps the tokens that are at least this share as likely as the most likely one; 0 keeps all
- * @param repetitionPenalty divides positive logits of tokens that already occurred and multiplies the others; 1 does
- *     nothing
- * @param seed of the draws: draw i of a sequence depends on the seed and i alone
- * @param adjustments of the logits of single tokens
+ * @param temperature divides the logits. 0 selects greedy decoding.
+ * @param topK keeps the k largest logits, including ties. 0 keeps all.
+ * @param topP keeps the most likely tokens until their cumulative probability reaches this value. 1 keeps all.
+ * @param minP keeps tokens with at least this fraction of the highest probability. 0 keeps all.
+ * @param repetitionPenalty for tokens that already occurred, divides positive logits and multiplies negative ones. 1
+ *     disables it.
+ * @param seed the random seed. The i-th random number of a sequence depends only on the seed and i.
+ * @param adjustments per-token logit adjustments
  */
 public record Sampling(
         double temperature,
@@ -20,7 +20,7 @@ public record Sampling(
         double repetitionPenalty,
         long seed,
         Adjustments adjustments) {
-    /** The most likely token, always. */
+    /** Greedy decoding. */
     public static final Sampling GREEDY = new Sampling(0, 0, 1, 1, 0);
 
     public Sampling {
@@ -57,7 +57,6 @@ public record Sampling(
         return new Sampling(temperature, topK, topP, minP, repetitionPenalty, other, adjustments);
     }
 
-    /** Whether nothing is drawn. */
     public boolean greedy() {
         return temperature == 0;
     }

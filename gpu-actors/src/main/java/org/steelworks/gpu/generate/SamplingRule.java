@@ -4,9 +4,11 @@ import java.util.Arrays;
 import java.util.BitSet;
 
 /**
- * From the logits of one position to a token: repetition penalty, adjustments, filter, temperature, top-k, top-p, min-p, softmax,
- * draw, in this order. The arithmetic is fp32 for logits, as in the original, and fp64 for probabilities, with {@link StrictMath}.
- * Among many tokens, {@link DrawEstimate} almost always finds the same result sooner. The given logits are never changed.
+ * Samples a token from the logits of one position. Applies repetition penalty, adjustments, filter, temperature, top-k,
+ * top-p, min-p and softmax, in this order. The given logits are never modified.
+ *
+ * <p>Logits use fp32, as in Steel-LLM. Probabilities use fp64 and {@link StrictMath}. With many candidates,
+ * {@link DrawEstimate} almost always finds the same result faster.
  */
 public final class SamplingRule {
     private static final double UNIT = 0x1.0p-53;
@@ -15,12 +17,15 @@ public final class SamplingRule {
 
     private SamplingRule() {}
 
-    /** The token after {@code context}, of which the last {@code draw} tokens were written and the others given. */
+    /**
+     * Samples the token after {@code context}. The last {@code draw} tokens of the context were generated, and the rest
+     * is the prompt.
+     */
     public static int next(float[] logits, int[] context, Sampling sampling, int draw) {
         return pick(adjusted(logits, context, sampling, draw), sampling, uniform(sampling.seed(), draw));
     }
 
-    /** The same among the {@code allowed} tokens, of which there must be at least one. */
+    /** Samples from the {@code allowed} tokens only. There must be at least one. */
     static int next(float[] logits, int[] context, Sampling sampling, int draw, BitSet allowed) {
         float[] adjusted = adjusted(logits, context, sampling, draw);
         float[] masked = new float[logits.length];
@@ -228,7 +233,7 @@ public final class SamplingRule {
         return last;
     }
 
-    /** Index of the largest value; of equal ones the first. */
+    /** Returns the index of the first maximum. */
     static int largest(float[] values) {
         int best = 0;
         float largest = values[0];

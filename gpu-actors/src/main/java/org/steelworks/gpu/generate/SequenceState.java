@@ -8,9 +8,9 @@ import org.steelworks.gpu.model.KvCache;
 import org.steelworks.gpu.tensor.DeviceTensor;
 
 /**
- * A text as far as the model has read it. It is read in chunks whose places depend on its length alone, so the bits of a whole chunk
- * depend on the tokens up to its end and on its own length: another text that begins alike may take it over where it has the
- * same chunk. Device thread only.
+ * A prompt with its KV cache and prefill progress. Chunk boundaries depend only on the prompt length. A chunk's bits
+ * therefore depend only on its size and the tokens up to its end, so another prompt with the same prefix and boundaries
+ * can reuse it. Device thread only.
  */
 final class SequenceState implements AutoCloseable {
     final KvCache cache;
@@ -19,16 +19,16 @@ final class SequenceState implements AutoCloseable {
     private final Chunking chunking;
 
     private final List<TopLogProbs> scores = new ArrayList<>();
-    /** Of each whole chunk the output behind its last token, kept where tokens are scored. */
+    /** The hidden state at the last token of each completed chunk. Kept only if the prompt is scored. */
     private final List<DeviceTensor> ends = new ArrayList<>();
 
     private int read;
 
     /**
-     * A text that is still to be read.
+     * Creates a sequence that is not prefilled yet.
      *
      * @param tokens the prompt
-     * @param scored how many of the most likely tokens each score has; negative without scores
+     * @param scored the number of top log-probabilities per prompt token, or negative to skip scoring
      */
     SequenceState(int[] tokens, KvCache cache, int scored, Chunking chunking) {
         this.chunking = chunking;
@@ -37,49 +37,52 @@ final class SequenceState implements AutoCloseable {
         this.scored = scored;
     }
 
-    /** What it begins with. */
+    /** The prompt. */
     int[] tokens() {
         return tokens;
     }
 
-    /** How many of the most likely tokens each score has; negative without scores. */
+    /** The number of top log-probabilities per prompt token, or negative if the prompt is not scored. */
     int scored() {
         return scored;
     }
 
-    /** Positions read in whole chunks. */
+    /** The number of positions in completed chunks. */
     int read() {
         return read;
     }
 
-    /** Where the chunk ends that begins at {@code from}. */
+    /** The end of the chunk that starts at {@code from}. */
     int chunkEnd(int from) {
         return chunking.end(from, tokens.length);
     }
 
-    /** Scores of the tokens read, the first one's without meaning. */
+    /** The log-probabilities of the prefilled tokens. The first entry is meaningless. */
     List<TopLogProbs> scores() {
         return scores;
     }
 
-    /** The output behind the last whole chunk, or null at the beginning. */
+    /** The last hidden state of the latest completed chunk, or null if there is none. */
     DeviceTensor end() {
         return ends.isEmpty() ? null : ends.get(ends.size() - 1);
     }
 
-    /** The next whole chunk was read. */
+    /** Records a completed chunk with its scores and last hidden state. */
     void add(List<TopLogProbs> chunkScores, DeviceTensor end) {
         add();
         scores.addAll(chunkScores);
         ends.add(end);
     }
 
-    /** The next whole chunk was read, and its tokens are not scored. */
+    /** Records a completed chunk without scores. */
     void add() {
         read = chunkEnd(read);
     }
 
-    /** Positions of this text that another one can take, which has taken or read some already: those of whole chunks that both have. */
+    /**
+     * Returns the number of positions that {@code other} can reuse: those of the completed chunks common to both
+     * prompts.
+     */
     int shared(SequenceState other) {
         if (other.scored > scored) {
             return 0;
@@ -94,7 +97,9 @@ final class SequenceState implements AutoCloseable {
         return end;
     }
 
-    /** Takes over scores and ends of another text up to a chunk's end; its positions are copied elsewhere. */
+    /**
+     * Copies another sequence's scores and last hidden states up to a chunk boundary. The caller copies the KV cache.
+     */
     void follow(SequenceState from, int upTo, UnaryOperator<DeviceTensor> copy) {
         while (read < upTo) {
             if (scored < 0) {

@@ -3,14 +3,14 @@ package org.steelworks.gpu.generate;
 import java.util.Arrays;
 
 /**
- * What the model thought of a token that stands in a text, under its own distribution: before penalties, temperature and filters.
+ * The log-probabilities of a token and its most likely alternatives, before penalties, temperature and filters.
  *
- * @param logProb of the token
- * @param ids the most likely tokens at that place, the most likely one first
- * @param logProbs theirs
+ * @param logProb the token's log-probability
+ * @param ids the most likely tokens at that position, in descending order
+ * @param logProbs the log-probabilities of {@code ids}
  */
 public record TopLogProbs(double logProb, int[] ids, double[] logProbs) {
-    /** From a row of numbers: the token's log-probability, those of the others, their ids. */
+    /** Parses a row that holds the token's log-probability, the top log-probabilities and then their ids. */
     static TopLogProbs of(float... row) {
         int count = row.length / 2;
         int[] ids = new int[count];
@@ -22,7 +22,7 @@ public record TopLogProbs(double logProb, int[] ids, double[] logProbs) {
         return new TopLogProbs(row[0], ids, logProbs);
     }
 
-    /** From the logits of its place. */
+    /** Computes the log-probabilities from the logits at the token's position. */
     static TopLogProbs of(float[] logits, int id, int count) {
         double largest = logits[SamplingRule.largest(logits)];
         double sum = 0;
@@ -38,7 +38,7 @@ public record TopLogProbs(double logProb, int[] ids, double[] logProbs) {
                 Arrays.stream(ids).mapToDouble(other -> logits[other] - all).toArray());
     }
 
-    /** Of equal ones the first; {@code count} is small. */
+    /** Returns the top ids, preferring the lower id on ties. Uses insertion sort, since {@code count} is small. */
     private static int[] mostLikely(float[] logits, int count) {
         int[] best = new int[count];
         int found = 0;
@@ -56,7 +56,7 @@ public record TopLogProbs(double logProb, int[] ids, double[] logProbs) {
         return best;
     }
 
-    /** The same with fewer of the most likely tokens. */
+    /** Keeps only the first {@code count} alternatives. */
     TopLogProbs first(int count) {
         return count >= ids.length
                 ? this

@@ -23,7 +23,7 @@ public final class TorchDecoder implements Decoder<SequenceState> {
     private final PrefixCache<SequenceState> finished;
     private ByteBuffer logits = AlignedBuffers.allocate(0);
 
-    /** @param remembered bytes of finished sequences that are kept for prompts that begin like them */
+    /** @param remembered the size of the prefix cache in bytes */
     public TorchDecoder(SteelDecoder decoder, DeviceVectors weights, long remembered) {
         this.decoder = decoder;
         this.weights = weights;
@@ -42,7 +42,7 @@ public final class TorchDecoder implements Decoder<SequenceState> {
 
     @Override
     public Prefilled prefill(SequenceState text, Collection<SequenceState> others, BooleanSupplier cancelled) {
-        // a model whose positions see later ones reads the prompt in one pass, as it was trained
+        // a non-causal model prefills the whole prompt in one pass, as in training
         if (!decoder.mixesPositions()) {
             take(text, others);
         }

@@ -12,17 +12,17 @@ import org.steelworks.gpu.vector.VectorModel;
 
 /** Generation with the CPU decoder. Any prefix of any sequence can be reused, because no bit depends on how tokens are grouped. */
 public final class VectorDecoder implements Decoder<VectorDecoder.Sequence> {
-    /** Tokens of a prompt between two steps of the other sequences. */
+    /** The number of prompt tokens prefilled between two decoding steps of the other sequences. */
     private static final int CHUNK = 128;
 
-    /** A prompt, and what has been computed of it and after it. */
+    /** A prompt with its KV cache and prefill results. */
     public static final class Sequence {
         private final int[] prompt;
         private final int scored;
         private final PagedCache cache;
-        /** Of tokens 1, 2 and so on. */
+        /** The log-probabilities of the prompt tokens from index 1. */
         private final List<TopLogProbs> scores = new ArrayList<>();
-        /** After the prompt; null until it is read. */
+        /** The logits after the prompt, or null until prefill is complete. */
         private float[] logits;
 
         private Sequence(int[] prompt, int scored, PagedCache cache) {
@@ -31,7 +31,10 @@ public final class VectorDecoder implements Decoder<VectorDecoder.Sequence> {
             this.cache = cache;
         }
 
-        /** Positions that it can take from another sequence. The last one that they share is computed again for its logits. */
+        /**
+         * Returns the number of positions reusable from another sequence. The last shared position is recomputed if its
+         * logits are needed.
+         */
         private int sharedWith(Sequence other) {
             if (other.scored < scored) {
                 return 0;
@@ -47,7 +50,7 @@ public final class VectorDecoder implements Decoder<VectorDecoder.Sequence> {
     private final VectorModel model;
     private final PrefixCache<Sequence> finished;
 
-    /** @param remembered bytes of finished sequences that are kept for prompts that begin like them */
+    /** @param remembered the size of the prefix cache in bytes */
     public VectorDecoder(VectorModel model, long remembered) {
         this.model = model;
         this.finished = new PrefixCache<>(remembered, sequence -> {});

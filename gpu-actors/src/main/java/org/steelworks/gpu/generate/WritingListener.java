@@ -2,21 +2,24 @@ package org.steelworks.gpu.generate;
 
 import java.util.List;
 
-/** Follows one text of a {@link BatchGenerator}, on the device thread: whatever takes time belongs elsewhere. */
+/**
+ * Receives the events of one sequence in a {@link BatchGenerator}. It runs on the device thread and must hand off slow
+ * work.
+ */
 public interface WritingListener {
     /**
-     * The prompt was read, and its tokens were to be scored.
+     * Called after prefill if prompt log-probabilities were requested.
      *
-     * @param scores one per token but the first
+     * @param scores one entry per prompt token except the first
      */
     default void onPrompt(List<TopLogProbs> scores) {}
 
-    /** A token was written. Gives whether more are wanted. */
+    /** Called for each generated token. Returns whether to continue. */
     boolean onToken(Completion.Token token);
 
-    /** Nothing more comes. */
+    /** Called last if the sequence finishes normally. */
     void onEnd(Completion.End end);
 
-    /** Nothing more comes, since something failed or the text was cancelled. */
+    /** Called last if the sequence fails or is cancelled. */
     void onFailure(RuntimeException cause);
 }

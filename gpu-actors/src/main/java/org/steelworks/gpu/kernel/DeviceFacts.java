@@ -19,14 +19,17 @@ import org.steelworks.gpu.tensor.CudaDriver;
 import org.steelworks.gpu.tensor.DeviceTensor;
 import org.steelworks.gpu.tensor.Placement;
 
-/** What kernel results depend on besides their arguments: libtorch's build, the device, the processor and their settings. */
+/**
+ * Collects the fingerprint items that kernel results depend on besides their arguments: the libtorch build, the device,
+ * the CPU and their settings.
+ */
 public final class DeviceFacts {
-    /** Item with the number of threads of a worker's kernels. */
+    /** The key of the item that holds the number of intra-op threads. */
     public static final String THREADS = "threads";
 
     private static final Path CPU_INFO = Path.of("/proc/cpuinfo");
 
-    /** Environment variables that make libtorch's or its libraries' kernels choose other code. */
+    /** Environment variables that change kernel dispatch in libtorch or its libraries. */
     private static final List<String> KERNEL_VARIABLES = List.of(
             "ATEN_CPU_CAPABILITY",
             "MKL_CBWR",
@@ -41,7 +44,7 @@ public final class DeviceFacts {
 
     private DeviceFacts() {}
 
-    /** Items in a fixed order, as found on this machine. Device thread only. */
+    /** Returns this machine's items in a fixed order. Device thread only. */
     public static Map<String, String> items(KernelLibrary library) {
         Map<String, String> items = new LinkedHashMap<>();
         items.put("libtorch", LibUtils.getVersion());
@@ -74,7 +77,7 @@ public final class DeviceFacts {
         }
     }
 
-    /** Whether a device multiplies bf16 numbers itself. */
+    /** Whether the device has native bf16 multiplication. */
     public static boolean multipliesBfloat16(Placement placement) {
         if (placement == Placement.CUDA) {
             return true;

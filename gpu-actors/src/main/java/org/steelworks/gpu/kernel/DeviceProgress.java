@@ -16,7 +16,7 @@ public final class DeviceProgress {
         CURRENT.set(this);
     }
 
-    /** Counts a unit of work, such as a kernel call. Does nothing on other threads than a device thread. */
+    /** Counts a unit of work, such as a kernel call. Does nothing unless called on a device thread. */
     public static void advance() {
         DeviceProgress progress = CURRENT.get();
         if (progress != null) {

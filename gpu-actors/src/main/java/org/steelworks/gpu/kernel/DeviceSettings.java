@@ -1,10 +1,10 @@
 package org.steelworks.gpu.kernel;
 
 /**
- * How the device thread runs.
+ * The settings of a device thread.
  *
- * @param threads threads of one operator; fixed, because fp32 results differ between thread counts
- * @param queueCapacity tasks that may wait
+ * @param threads the number of intra-op threads. It is fixed, because fp32 results depend on it.
+ * @param queueCapacity the maximum number of queued tasks
  */
 public record DeviceSettings(int threads, int queueCapacity) {
     /** One thread, so that results do not depend on the machine's cores. */

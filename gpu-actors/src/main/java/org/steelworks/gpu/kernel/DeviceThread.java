@@ -11,11 +11,12 @@ import org.steelworks.gpu.tensor.Libtorch;
 import org.steelworks.gpu.tensor.Placement;
 
 /**
- * The one thread that calls libtorch. Tasks run in the order of submission; whatever a task throws reaches its
- * submitter through the future, and the thread goes on. {@link #close()} runs the tasks that wait, then ends.
+ * The only thread that calls libtorch. Tasks run in submission order. An exception fails the task's future and does not
+ * stop the thread. {@link #close()} runs the queued tasks and then stops the thread.
  *
- * <p>libtorch keeps gradient mode, the graph executor's optimisation and the thread count per thread, so they are set
- * here, once. Optimisation is off: it would change kernels between the first calls and later ones, and so their bits.
+ * <p>Grad mode, graph executor optimization and the intra-op thread count are thread-local in libtorch, so they are set
+ * here once. Optimization is disabled, because it would rewrite kernels after their first calls and change their
+ * results.
  */
 public final class DeviceThread implements AutoCloseable {
     private record Task(String what, Runnable body, CompletableFuture<?> future) {}
@@ -33,13 +34,13 @@ public final class DeviceThread implements AutoCloseable {
         this.thread.setDaemon(true);
     }
 
-    /** Starts the thread with the build of libtorch that work on that device takes. */
+    /** Starts the thread with the libtorch build for the given placement. */
     public static DeviceThread start(Placement placement, DeviceSettings settings) {
         Libtorch.choose(placement);
         return start(settings);
     }
 
-    /** Starts the thread, loads libtorch on it and waits for that; fails where libtorch cannot be loaded. */
+    /** Starts the thread and waits until libtorch is loaded on it. Throws if loading fails. */
     public static DeviceThread start(DeviceSettings settings) {
         DeviceThread device = startWithoutLibtorch(settings.queueCapacity());
         try {
@@ -69,7 +70,7 @@ public final class DeviceThread implements AutoCloseable {
         useThreads(threads);
     }
 
-    /** Sets the threads of one operator for all later calls. Device thread only. */
+    /** Sets the number of intra-op threads for all later calls. Device thread only. */
     public static void useThreads(int threads) {
         JniUtils.setNumThreads(threads);
         if (JniUtils.getNumThreads() != threads) {
@@ -99,7 +100,7 @@ public final class DeviceThread implements AutoCloseable {
         return future;
     }
 
-    /** Runs a task and waits for it; what it throws is thrown here. Not for the device thread itself. */
+    /** Runs a task, waits for it and rethrows any exception. Must not be called from the device thread. */
     public <T> T call(String what, Callable<T> body) {
         if (Thread.currentThread() == thread) {
             throw new IllegalStateException("the device thread cannot wait for itself in " + what);
@@ -148,7 +149,7 @@ public final class DeviceThread implements AutoCloseable {
         return progress;
     }
 
-    /** Tasks that wait. */
+    /** The number of queued tasks. */
     public int waiting() {
         return queue.size();
     }

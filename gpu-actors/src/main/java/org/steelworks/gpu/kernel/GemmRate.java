@@ -7,10 +7,12 @@ import org.steelworks.gpu.tensor.Placement;
 import org.steelworks.gpu.tensor.TensorScope;
 
 /**
- * What a device can do at most, measured: the best of many products of two square matrices, of the type in which the device
- * multiplies at that precision. On the processor they fit its caches and are short and many, so that on a busy machine some
- * of them run undisturbed; on CUDA they are large enough to hide the launch. It takes some 30 ms, at most 0.2 s after the
- * first product, and no later result depends on it.
+ * Measures a device's peak matmul throughput as the fastest of many square matmuls, in the dtype that the device uses
+ * for the given precision.
+ *
+ * <p>On a CPU, the matrices fit the cache and each matmul is short, so that some run uninterrupted on a busy machine.
+ * On CUDA, they are large enough to hide the launch overhead. The measurement takes about 30 ms, stops 0.2 s after the
+ * warm-up at the latest, and affects no later result.
  */
 public final class GemmRate {
     private static final int SIZE = 256;

@@ -19,7 +19,7 @@ import org.steelworks.gpu.tensor.DeviceMissingException;
 import org.steelworks.gpu.tensor.DeviceTensor;
 import org.steelworks.gpu.tensor.Placement;
 
-/** All kernels, loaded on the device thread; owns the device's memory. */
+/** The loaded TorchScript kernels of a device thread. Also owns the device's memory. */
 public final class KernelLibrary implements AutoCloseable {
     /** Files of the resource folder {@code kernels}. */
     static final List<String> FILES = List.of(
@@ -42,7 +42,7 @@ public final class KernelLibrary implements AutoCloseable {
     private final Map<String, Kernel> kernels = new HashMap<>();
     private final DeviceTensor overwrite;
     private final DeviceTensor add;
-    /** An element on the device: what is made like it is made there. */
+    /** A one-element tensor that selects the target device of {@code copy_like}. */
     private final DeviceTensor anchor;
 
     private KernelLibrary(DeviceMemory memory, PtSymbolBlock module, KernelSource source) {
@@ -54,7 +54,7 @@ public final class KernelLibrary implements AutoCloseable {
         this.anchor = memory.zeros(1);
     }
 
-    /** Kernels of the processor, on the memory of Java's buffers; see {@link #open(Placement)}. */
+    /** Opens the kernels for the CPU, which works directly on Java's buffers. See {@link #open(Placement)}. */
     public static KernelLibrary open() {
         return open(Placement.HOST);
     }
@@ -69,7 +69,7 @@ public final class KernelLibrary implements AutoCloseable {
         return open(placement, kernelSource());
     }
 
-    /** The same with other kernels than those of the resources. */
+    /** Opens a library with the given source instead of the bundled kernels. */
     public static KernelLibrary open(Placement placement, KernelSource source) {
         DeviceMemory memory = DeviceMemory.of(placement);
         try {
@@ -107,7 +107,7 @@ public final class KernelLibrary implements AutoCloseable {
         return kernels.computeIfAbsent(name, n -> new Kernel(n, memory, module));
     }
 
-    /** The buffer's own memory as a tensor of the host; the buffer must outlive it. */
+    /** Returns a zero-copy host tensor over the buffer, which must outlive the tensor. */
     public DeviceTensor view(ByteBuffer buffer, DType dtype, long... shape) {
         if (dtype != DType.BF16) {
             return memory.view(buffer, dtype, shape);
@@ -117,7 +117,7 @@ public final class KernelLibrary implements AutoCloseable {
         }
     }
 
-    /** The buffer's elements on the device: a view where it shares the host's memory, else a copy. */
+    /** Returns the buffer as a device tensor: a view if the device shares host memory, otherwise a copy. */
     public DeviceTensor input(ByteBuffer buffer, DType dtype, long... shape) {
         DeviceTensor view = view(buffer, dtype, shape);
         if (memory.placement().shared()) {
@@ -132,17 +132,16 @@ public final class KernelLibrary implements AutoCloseable {
         return memory;
     }
 
-    /** Threads of one operator. Device thread only. */
+    /** The number of intra-op threads. Device thread only. */
     public int threads() {
         return JniUtils.getNumThreads();
     }
 
-    /** The kernels' text. */
     public KernelSource source() {
         return source;
     }
 
-    /** The mode argument of kernels that write a gradient: true adds to what is there, false overwrites it. */
+    /** Returns the mode argument for kernels that write a gradient. True accumulates, and false overwrites. */
     public DeviceTensor mode(boolean adding) {
         return adding ? add : overwrite;
     }

@@ -22,8 +22,8 @@ import org.steelworks.gpu.objective.TokenObjective;
 import org.steelworks.gpu.tensor.FlatVectors;
 
 /**
- * A model's numbers for given tokens, to compare with other implementations. All sequences are one forward pass, the
- * loss is the mean over all their targets. Device thread only.
+ * Computes a model's logits, losses and gradients for comparison with other implementations. All sequences run in one
+ * forward pass, and the loss is the mean over all their targets. Device thread only.
  */
 public final class ModelProbe implements AutoCloseable {
     /**
@@ -59,7 +59,7 @@ public final class ModelProbe implements AutoCloseable {
         return new HostTensor("logits", DType.F32, shape, out);
     }
 
-    /** Mean cross-entropy over the targets that are not {@code ignoreIndex}; NaN where there is none. */
+    /** Returns the mean cross-entropy over the targets other than {@code ignoreIndex}, or NaN if there are none. */
     public double loss(HostTensor inputIds, HostTensor targets, int ignoreIndex, BooleanSupplier cancelled) {
         try (DeviceVectors views = decoder.bind(weights)) {
             return decoder.loss(batch(inputIds, targets), views, CausalLmLoss.plain(ignoreIndex), cancelled)
@@ -83,19 +83,19 @@ public final class ModelProbe implements AutoCloseable {
     }
 
     /**
-     * What one update would do.
+     * The loss and gradients of one update.
      *
-     * @param loss its mean over learnt tokens, pairs or answers
-     * @param logProbs fp32 [B], named {@code logps}: sums over the learnt tokens of each given row
-     * @param gradients as {@link Gradients} has them; empty where they were not asked for
+     * @param loss the mean over target tokens, pairs or answers
+     * @param logProbs the summed target log-probabilities of each input row, fp32 [B], named {@code logps}
+     * @param gradients the gradients as in {@link Gradients}, or empty if not requested
      */
     public record Update(double loss, HostTensor logProbs, Map<String, HostTensor> gradients) {}
 
     /**
-     * Loss and gradients of an update on given rows.
+     * Computes the loss and, optionally, the gradients of an update on the given rows.
      *
-     * @param reference that DPO and GRPO compare with; may be this model
-     * @throws IllegalArgumentException for an id outside a vocabulary
+     * @param reference the reference model for DPO and GRPO, which may be this model
+     * @throws IllegalArgumentException if an id is outside the vocabulary
      */
     public Update update(
             UpdateRows rows, ObjectiveSpec objective, ModelProbe reference, boolean grads, BooleanSupplier cancelled) {

@@ -18,12 +18,12 @@ import org.steelworks.gpu.objective.GrpoLoss;
 import org.steelworks.gpu.objective.TokenObjective;
 
 /**
- * Given rows of one update, as an objective wants them.
+ * The input rows of one update, arranged for an objective.
  *
- * @param batch all rows; pairs are chosen and rejected by turns
- * @param order of which given row each of them is
- * @param advantages of the answers, by row; null for other kinds
- * @param before log-probabilities when the answers were written, per position; null where every ratio is 1
+ * @param batch all rows. For DPO, chosen and rejected rows alternate.
+ * @param order the input row index of each batch row
+ * @param advantages the advantage of each row for GRPO, otherwise null
+ * @param before the old policy's log-probability at each position, or null if every ratio is 1
  */
 public record UpdateRows(MicroBatch batch, int[] order, double[] advantages, float[] before) {
     public static final String IDS = "input_ids";
@@ -35,10 +35,10 @@ public record UpdateRows(MicroBatch batch, int[] order, double[] advantages, flo
     public static final String ANSWERS = "response_mask";
 
     /**
-     * Puts them together.
+     * Builds the rows from named input tensors.
      *
-     * @param tensors by name; those of other kinds are not looked at
-     * @throws IllegalArgumentException naming the tensor that is missing or does not fit
+     * @param tensors the tensors by name. Those for other objectives are ignored.
+     * @throws IllegalArgumentException if a tensor is missing or invalid. The message names it.
      */
     public static UpdateRows of(RunKind kind, Map<String, HostTensor> tensors) {
         Shape shape = required(tensors, IDS).shape();
@@ -61,9 +61,9 @@ public record UpdateRows(MicroBatch batch, int[] order, double[] advantages, flo
     }
 
     /**
-     * The loss of pairs or answers.
+     * Creates the DPO or GRPO loss.
      *
-     * @param reference what it thinks of these rows; asked where that matters
+     * @param reference scores the rows with the reference model. It is called only if the loss needs it.
      */
     TokenObjective objective(ObjectiveSpec objective, Function<MicroBatch, TokenObjective.Seen> reference) {
         return objective
@@ -87,7 +87,7 @@ public record UpdateRows(MicroBatch batch, int[] order, double[] advantages, flo
                                 grpo.kl() == 0 ? null : reference.apply(batch).logProbs()));
     }
 
-    /** Sums over the learnt tokens of each given row, fp32 [B], named {@code logps}. */
+    /** Returns the summed target log-probabilities of each input row, fp32 [B], named {@code logps}. */
     HostTensor sums(TokenObjective.Seen seen) {
         ByteBuffer sums = AlignedBuffers.allocate(DType.F32, order.length);
         for (int row = 0; row < order.length; row++) {
@@ -121,13 +121,13 @@ public record UpdateRows(MicroBatch batch, int[] order, double[] advantages, flo
         return values;
     }
 
-    /** What a file says of its rows. */
+    /** The input tensors with their batch shape. */
     private record Grid(Map<String, HostTensor> tensors, int rows, int length) {
         UpdateRows labelled(int[] order) {
             double[] labels = like(LABELS);
             long[] targets = new long[rows * length];
             for (int i = 0; i < targets.length; i++) {
-                // a label stands at its own token's place, a target at the place before it
+                // labels are aligned with the input ids, so targets are the labels shifted left by one
                 targets[i] = i % length == length - 1 ? MicroBatch.NOT_LEARNT : (long) labels[i + 1];
             }
             return new UpdateRows(batch(targets, order), order, null, null);
@@ -182,7 +182,7 @@ public record UpdateRows(MicroBatch batch, int[] order, double[] advantages, flo
             return values(tensor);
         }
 
-        /** Values for so many columns of each row, from a tensor that may have one for all, or one for each row. */
+        /** Broadcasts a scalar, per-row or full tensor to [rows, columns]. */
         private double[] perRow(String name, int columns) {
             HostTensor tensor = required(tensors, name);
             double[] given = values(tensor);
@@ -224,7 +224,7 @@ public record UpdateRows(MicroBatch batch, int[] order, double[] advantages, flo
                     .toArray();
         }
 
-        /** Where the padding of each row begins. */
+        /** Returns the position at which each row's padding starts. */
         private int[] ends() {
             int[] ends = new int[rows];
             Arrays.fill(ends, length);

@@ -2,7 +2,7 @@ package org.steelworks.gpu.model;
 
 import java.util.function.BooleanSupplier;
 
-/** Asked between kernel calls whether the caller still wants the result. */
+/** A cancellation flag that is checked between kernel calls. */
 record Cancellation(BooleanSupplier cancelled) {
     void check(String before) {
         if (cancelled.getAsBoolean()) {

@@ -2,7 +2,7 @@ package org.steelworks.gpu.model;
 
 import java.io.Serial;
 
-/** The caller's cancel flag was seen between two kernel calls; gradients written so far are incomplete. */
+/** Thrown if the caller cancels between two kernel calls. Any gradients written so far are incomplete. */
 public final class ComputeCancelled extends RuntimeException {
     @Serial
     private static final long serialVersionUID = 1L;

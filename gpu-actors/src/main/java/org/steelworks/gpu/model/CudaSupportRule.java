@@ -13,9 +13,9 @@ public final class CudaSupportRule {
     private CudaSupportRule() {}
 
     /**
-     * Why the GPU cannot compute such a model, and what to do; empty if it can.
+     * Returns the reason and remedy if the GPU cannot run such a model, or empty if it can.
      *
-     * @param capability of the GPU: 80 for 8.0
+     * @param capability the GPU's compute capability, such as 80 for 8.0
      */
     public static Optional<String> refusal(int headSize, TrainSpec.Precision precision, int capability) {
         boolean bf16 = precision == TrainSpec.Precision.BF16_MIXED;

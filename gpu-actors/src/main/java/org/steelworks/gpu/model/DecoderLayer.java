@@ -11,19 +11,20 @@ import org.steelworks.gpu.tensor.DeviceTensor;
 import org.steelworks.gpu.tensor.TensorScope;
 
 /**
- * Forward and backward of one decoder layer; the same object serves all layers. Attention, norms and the dense
- * feed-forward parts have backward passes of their own; the other mixtures' is autograd's.
+ * The forward and backward pass of a decoder layer. One instance serves all layers. Attention, norms and dense
+ * feed-forward blocks have explicit backward kernels. The other feed-forward variants use autograd.
  */
 final class DecoderLayer implements Layer {
     /**
-     * Where the tokens at hand stand.
+     * The positional inputs of a pass.
      *
-     * @param cos rotary table, like {@code sin}
-     * @param parts stretches of rows that attend by themselves; null where each row is one text
+     * @param cos the rotary cosines
+     * @param sin the rotary sines
+     * @param parts the attention segments, or null if each row is a single sequence
      */
     record Places(DeviceTensor cos, DeviceTensor sin, DeviceTensor parts) {}
 
-    /** What attention keeps for its backward pass. */
+    /** The activations that attention saves for its backward pass. */
     private record Attention(
             DeviceTensor h1,
             DeviceTensor y,
@@ -44,10 +45,10 @@ final class DecoderLayer implements Layer {
         }
     }
 
-    /** What a mixture keeps: its autograd graph, and the graph's leaves. */
+    /** The leaves and output of a mixture's autograd graph. */
     private record Graph(DeviceTensor y, DeviceTensor matrices, DeviceTensor plain, DeviceTensor out) {}
 
-    /** What a dense feed-forward part keeps. */
+    /** The activations that a dense feed-forward block saves for its backward pass. */
     private record Dense(DeviceTensor both, DeviceTensor gate) {}
 
     private final class Kept implements Trace {
@@ -117,7 +118,7 @@ final class DecoderLayer implements Layer {
         this.cached = library.kernel("layer_cached");
     }
 
-    /** Whether the feed-forward part of a model has kernels of its own, forward and backward. */
+    /** Whether the model's feed-forward block has explicit forward and backward kernels. */
     static boolean dense(ModelSpec spec) {
         return spec.feedForward().mlp() == MlpKind.RAW
                 && (spec.feedForward().kind() == FeedForwardKind.RAW

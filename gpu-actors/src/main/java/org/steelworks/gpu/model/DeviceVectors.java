@@ -18,25 +18,25 @@ import org.steelworks.gpu.tensor.FlatVectors;
 import org.steelworks.gpu.tensor.TensorScope;
 
 /**
- * A model's flat vectors as tensors of the device: weights, or a gradient. Where the device shares the host's memory they are
- * views, and what is written on one side is seen on the other. Else they are copies: {@link #load} brings a section to the
- * device and {@link #store} takes it back. Owned by whoever opened it. Device thread only.
+ * A model's flat weight or gradient vectors as device tensors. If the device shares host memory, the tensors are views
+ * of the host buffers. Otherwise they are copies: {@link #load} uploads a section and {@link #store} downloads it. The
+ * creator must close them. Device thread only.
  */
 public final class DeviceVectors implements AutoCloseable {
     private final TensorScope scope = new TensorScope();
     private final KernelLibrary library;
     private final ParameterTable table;
-    /** What is loaded and where views are stored; null for vectors that the device alone has. */
+    /** The host buffers that are uploaded or viewed, or null for device-only vectors. */
     private final FlatVectors host;
 
     private final boolean shared;
     private final DeviceTensor[] vectors;
     private final boolean[] loaded;
 
-    /** Where all weights but an adapter's are read: the frozen base, or else these vectors themselves. */
+    /** The source of all non-adapter weights: the frozen base for an adapter, otherwise this object. */
     private DeviceVectors base = this;
 
-    /** The element type of each vector, if the device alone has them. */
+    /** The element type of each device-only vector. */
     private Function<FlatVector, DType> aloneType = vector -> DType.F32;
 
     private DeviceVectors(KernelLibrary library, ParameterTable table, FlatVectors host, boolean shared) {
@@ -48,7 +48,7 @@ public final class DeviceVectors implements AutoCloseable {
         this.loaded = new boolean[table.sections()];
     }
 
-    /** The tensors of host memory; where the device does not share it, their values are undefined until they are loaded. */
+    /** Creates tensors for host vectors. If the device has separate memory, their values are undefined until loaded. */
     static DeviceVectors of(KernelLibrary library, FlatVectors host) {
         return of(library, host, library.memory().placement().shared());
     }
@@ -64,7 +64,7 @@ public final class DeviceVectors implements AutoCloseable {
         return vectors;
     }
 
-    /** Zeroed fp32 vectors that the device alone has. */
+    /** Creates zeroed, device-only fp32 vectors. */
     static DeviceVectors alone(KernelLibrary library, ParameterTable table) {
         DeviceVectors vectors = new DeviceVectors(library, table, null, false);
         for (FlatVector vector : table.vectors()) {
@@ -81,9 +81,9 @@ public final class DeviceVectors implements AutoCloseable {
     }
 
     /**
-     * Weights that the device alone has. The host holds one vector at a time.
+     * Uploads device-only weights, staging one vector at a time on the host.
      *
-     * @param library of a device that does not share the host's memory
+     * @param library the library of a device with separate memory
      */
     public static DeviceVectors upload(KernelLibrary library, ParameterTable table, DType matrices, Reader reader)
             throws IOException {
@@ -112,7 +112,7 @@ public final class DeviceVectors implements AutoCloseable {
         return weights;
     }
 
-    /** A bf16 copy of these fp32 vectors, which the device alone has. */
+    /** Returns a device-only bf16 copy of these fp32 vectors. */
     DeviceVectors narrowed() {
         DeviceVectors copy = new DeviceVectors(library, table, null, false);
         copy.aloneType = vector -> DType.BF16;
@@ -120,7 +120,7 @@ public final class DeviceVectors implements AutoCloseable {
         return copy;
     }
 
-    /** The host's memory that these tensors are of; null if the device alone has them. */
+    /** The backing host vectors, or null for device-only vectors. */
     public FlatVectors host() {
         return host;
     }
@@ -130,7 +130,7 @@ public final class DeviceVectors implements AutoCloseable {
         return table.spec().hasLora();
     }
 
-    /** Puts this adapter on loaded weights of its base model, which stay the caller's. */
+    /** Attaches this adapter to the loaded weights of its base model. The caller keeps ownership of them. */
     public void adapt(DeviceVectors frozen) {
         this.base = frozen;
     }
@@ -140,7 +140,7 @@ public final class DeviceVectors implements AutoCloseable {
         return base;
     }
 
-    /** Bytes of the tensors. */
+    /** The total size of the tensors in bytes. */
     public long bytes() {
         return table.vectors().stream().mapToLong(this::bytes).sum();
     }
@@ -150,12 +150,12 @@ public final class DeviceVectors implements AutoCloseable {
         return Math.toIntExact(vector.length() * type.bytes());
     }
 
-    /** The host's memory has changed, or will: each section is to be loaded again. */
+    /** Marks all sections for reloading, because the host buffers have changed or are about to. */
     public void stale() {
         Arrays.fill(loaded, false);
     }
 
-    /** Brings a section that is not on the device as it is in the host's memory. */
+    /** Uploads a section unless the device already has its current values. */
     public void load(int section) {
         if (shared || loaded[section]) {
             return;
@@ -173,14 +173,14 @@ public final class DeviceVectors implements AutoCloseable {
         loaded[section] = true;
     }
 
-    /** Brings all sections. */
+    /** Uploads all stale sections. */
     public void load() {
         for (int section = 0; section < table.sections(); section++) {
             load(section);
         }
     }
 
-    /** Copies a section into {@code to}, unless that is the memory it is in. */
+    /** Copies a section into {@code to}. Does nothing if the tensors are views of {@code to}. */
     public void store(int section, FlatVectors to) {
         if (shared && to == host) {
             return;
@@ -222,7 +222,7 @@ public final class DeviceVectors implements AutoCloseable {
         return library.view(of.bytes(vector.ordinal()), of.dtype(vector.ordinal()), vector.length());
     }
 
-    /** Empty for a layer that is not adapted. */
+    /** Returns a layer's adapter vector, or empty if the layer has no adapter. */
     Optional<DeviceTensor> adapter(int section) {
         return Optional.ofNullable(table.vector(section, VectorKind.FP32)).map(vector -> vectors[vector.ordinal()]);
     }
@@ -239,7 +239,7 @@ public final class DeviceVectors implements AutoCloseable {
         return base.blocks(0, VectorKind.FP32);
     }
 
-    /** The head's matrix: its own, or the embedding's where tied. */
+    /** The LM head matrix, which is the embedding matrix if they are tied. */
     RowBlocks vocabulary() {
         return table.spec().tied() ? embedding() : base.blocks(table.sections() - 1, VectorKind.MATMUL);
     }

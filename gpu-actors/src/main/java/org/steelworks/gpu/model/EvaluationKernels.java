@@ -11,7 +11,10 @@ import org.steelworks.gpu.kernel.source.KernelResults;
 import org.steelworks.gpu.kernel.source.KernelSource;
 import org.steelworks.gpu.tensor.Placement;
 
-/** The kernels that an evaluation's scores depend on: losses, likelihoods and generation. Adapters are merged before. */
+/**
+ * The kernels that an evaluation uses for losses, likelihoods and generation. LoRA kernels are not needed, because
+ * adapters are merged first.
+ */
 public final class EvaluationKernels {
     private static final List<String> ALWAYS = List.of(
             "attention_forward",
@@ -54,7 +57,10 @@ public final class EvaluationKernels {
         return items;
     }
 
-    /** Tests compare the bits of different texts only on a CPU, so a GPU keeps the released name only for the released text. */
+    /**
+     * Returns the kernels' name for the fingerprint. Bit equality between sources is tested only on CPUs, so a GPU
+     * keeps the released name only for the released source.
+     */
     static String name(KernelSource source, ModelSpec model, Placement placement) {
         String text = KernelResults.NONE.name(source, of(model));
         return placement == Placement.CUDA && !RELEASED_TEXTS.contains(text)

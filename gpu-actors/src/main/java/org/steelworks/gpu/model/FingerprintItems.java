@@ -16,10 +16,11 @@ public final class FingerprintItems {
     private FingerprintItems() {}
 
     /**
-     * Items by name, in a fixed order; two workers may share a run when all are equal. Device thread only.
+     * Returns the items by name, in a fixed order. Two workers may share a run if all their items are equal. Device
+     * thread only.
      *
-     * @param objective null for plain text
-     * @param length positions of a sequence
+     * @param objective null for pretraining
+     * @param length the sequence length
      */
     public static Map<String, String> of(
             KernelLibrary library,
@@ -30,7 +31,7 @@ public final class FingerprintItems {
             Arithmetic arithmetic) {
         Map<String, String> items = DeviceFacts.items(library);
         Placement placement = library.memory().placement();
-        // tests compare the bits of kernel texts on a CPU only
+        // bit equality between kernel sources is tested only on CPUs
         KernelResults known = placement == Placement.CUDA ? KernelResults.NONE : KernelResults.ofResources();
         items.put("kernels", known.name(library.source(), TrainingKernels.of(model, objective, arithmetic)));
         arithmetic.nameIn(items);

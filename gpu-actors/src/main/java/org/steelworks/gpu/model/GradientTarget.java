@@ -1,10 +1,10 @@
 package org.steelworks.gpu.model;
 
 /**
- * Where a micro-batch's gradient goes.
+ * The destination of a micro-batch's gradient.
  *
- * @param sums written to
- * @param adding false overwrites the whole of every vector, true adds to it
- * @param factor multiplies the gradient of the loss; 1 / accumulate makes a leaf the mean of its micro-batches
+ * @param sums the gradient buffers
+ * @param adding true to accumulate, false to overwrite every vector completely
+ * @param factor scales the gradient. With 1 / accumulate, a leaf is the mean of its micro-batches.
  */
 public record GradientTarget(DeviceVectors sums, boolean adding, double factor) {}

@@ -18,17 +18,20 @@ import org.steelworks.gpu.tensor.DeviceTensor;
 import org.steelworks.gpu.tensor.Placement;
 import org.steelworks.gpu.tensor.TensorScope;
 
-/** Final norm, vocabulary product and loss, a chunk of rows at a time. */
+/** The final norm, LM head and loss, computed in chunks of rows. */
 final class Head {
-    /** A chunk's logits may take 64 MiB, unless the vocabulary is so large that products would become too narrow. */
+    /** Limits a chunk's logits to 64 MiB, unless a large vocabulary would leave too few rows per matmul. */
     private static final int CHUNK_ELEMENTS = 1 << 24;
 
     private static final int LEAST_ROWS = 256;
     private static final int MOST_ROWS = 1024;
-    /** Each chunk reads the whole vocabulary and its gradient, which on a GPU costs more than the products of a small chunk. */
+    /**
+     * Each chunk reads the whole LM head matrix and its gradient. On a GPU, that costs more than the matmuls of a small
+     * chunk.
+     */
     private static final int CUDA_ROWS = 4096;
 
-    /** Rows of one chunk. Sums over chunks depend on it, so it is part of the fingerprint. */
+    /** The number of rows per chunk. It affects the summation order, so it is part of the fingerprint. */
     static int chunkRows(int vocabulary, Placement placement) {
         if (placement == Placement.CUDA) {
             return CUDA_ROWS;
@@ -37,7 +40,7 @@ final class Head {
         return Math.max(LEAST_ROWS, Math.min(MOST_ROWS, rows));
     }
 
-    /** What a loss is taken of. */
+    /** The inputs of a loss computation. */
     record Pass(
             DeviceVectors weights, DeviceTensor h, DeviceTensor targets, CausalLmLoss loss, Cancellation cancellation) {
         int positions() {
@@ -48,7 +51,7 @@ final class Head {
     /** Loss sum over the targets and the gradient of the head's input, which the caller owns. */
     record Result(double lossSum, DeviceTensor gradient) {}
 
-    /** What an objective made of the targets, and the gradient of the head's input, which the caller owns. */
+    /** An objective's result and the gradient of the head's input, which the caller owns. */
     record Weighed(TokenObjective.Weighed loss, DeviceTensor gradient) {}
 
     private final DeviceMemory memory;
@@ -82,7 +85,7 @@ final class Head {
         this.chunkRows = chunkRows(spec.vocabSize(), memory.placement());
     }
 
-    /** Converts a tied vocabulary to bf16 once, for all calls until {@link #dropVocabulary}. */
+    /** Converts a tied LM head to bf16 once and caches it until {@link #dropVocabulary}. */
     void keepVocabulary(DeviceVectors weights) {
         if (keeps(weights)) {
             return;
@@ -108,7 +111,7 @@ final class Head {
         return kept != null && kept.weights == weights.base();
     }
 
-    /** What the products with the vocabulary read; owned by {@code scope}, unless it is kept. */
+    /** Returns the LM head matrix prepared for matmuls. {@code scope} owns it unless it is cached. */
     private RowBlocks vocabulary(DeviceVectors weights, TensorScope scope) {
         if (keeps(weights)) {
             return kept.vocabulary;
@@ -119,10 +122,10 @@ final class Head {
                 .toList());
     }
 
-    /** Where the gradients of the head's own parameters go. */
+    /** The gradient buffers of the head's parameters. */
     private record Sums(RowBlocks vocabulary, DeviceTensor finalGain) {}
 
-    /** The kernels skip the products for an empty sum, which stands for a frozen parameter. */
+    /** Selects the gradient buffers. Frozen parameters get an empty tensor, for which the kernels skip the gradient. */
     private Sums sums(DeviceVectors all, RowBlocks vocabulary, TensorScope scope) {
         if (!all.isAdapter()) {
             return new Sums(all.vocabulary(), all.finalGain());
@@ -132,9 +135,9 @@ final class Head {
     }
 
     /**
-     * Loss and gradients; writes the vocabulary's and the final gain's.
+     * Computes the loss and the input gradient, and writes the gradients of the LM head and final norm.
      *
-     * @param rowFactor gradient of the loss sum
+     * @param rowFactor the upstream gradient of the loss sum
      */
     Result forwardBackward(Pass pass, double rowFactor, DeviceVectors target, boolean adding) {
         try (TensorScope scope = new TensorScope()) {
@@ -189,7 +192,7 @@ final class Head {
         }
     }
 
-    /** As {@link #weighted}, with logits for the learnt tokens only. */
+    /** Like {@link #weighted}, but computes logits only at positions with a target. */
     Weighed weightedOfLearnt(
             Pass pass,
             LearntTokens learnt,
@@ -205,7 +208,7 @@ final class Head {
         }
     }
 
-    /** As {@link #seen(Pass, MicroBatch, boolean)}, with logits for the learnt tokens only. */
+    /** Like {@link #seen(Pass, MicroBatch, boolean)}, but computes logits only at positions with a target. */
     TokenObjective.Seen seenOfLearnt(Pass pass, LearntTokens learnt, boolean entropy) {
         MicroBatch row = learnt.row();
         try (TensorScope scope = new TensorScope()) {
@@ -213,7 +216,7 @@ final class Head {
         }
     }
 
-    /** A pass over some positions of another one, and their indices there. */
+    /** A pass over gathered positions, with their indices in the full pass. */
     private record Taken(Pass pass, DeviceTensor index) {}
 
     /** @param row see {@link LearntTokens#row} */
@@ -229,9 +232,9 @@ final class Head {
     }
 
     /**
-     * Loss and gradients of a function of what the model thinks of the targets; writes the vocabulary's and the final gain's.
+     * Computes a {@link TokenObjective} and the input gradient, and writes the gradients of the LM head and final norm.
      *
-     * @param factor of the gradient
+     * @param factor scales the gradient
      */
     Weighed weighted(
             Pass pass,
@@ -277,7 +280,7 @@ final class Head {
         }
     }
 
-    /** What the model thinks of the targets, on the host. */
+    /** Computes the targets' log-probabilities, and optionally the entropies, and copies them to the host. */
     TokenObjective.Seen seen(Pass pass, MicroBatch batch, boolean entropy) {
         try (TensorScope scope = new TensorScope()) {
             return seen(pass, batch, normed(pass.h, pass.weights, scope), vocabulary(pass.weights, scope), entropy);
@@ -352,7 +355,7 @@ final class Head {
         }
     }
 
-    /** As {@link SteelDecoder#alternatives}, row after row. */
+    /** Returns the result of {@link SteelDecoder#alternatives}, flattened in row-major order. */
     float[] alternatives(DeviceVectors weights, DeviceTensor before, DeviceTensor h, DeviceTensor targets, int count) {
         try (TensorScope scope = new TensorScope()) {
             RowBlocks vocabulary = vocabulary(weights, scope);
@@ -380,7 +383,9 @@ final class Head {
         return memory.doubles(rowFactor, loss.labelSmoothing(), loss.zLoss(), loss.logitScale());
     }
 
-    /** How rows are cut; the first chunk overwrites the vocabulary's gradient unless {@code adding}. */
+    /**
+     * The parameters of a chunked loop. The first chunk overwrites the LM head's gradient unless {@code adding} is set.
+     */
     private record Chunks(int positions, int ignored, boolean adding, boolean entropy) {
         Chunks(int positions, int ignored, boolean adding) {
             this(positions, ignored, adding, false);

@@ -12,14 +12,15 @@ import org.steelworks.core.spec.LoraSpec;
 import org.steelworks.core.spec.MlpKind;
 import org.steelworks.core.spec.ModelSpec;
 
-/** What the kernels know of a model. {@code kernels/layout.ts} reads it by name. */
+/** Packs a model's dimensions for the kernels. {@code kernels/layout.ts} provides named access to them. */
 final class KernelLayout {
     private KernelLayout() {}
 
     /**
-     * The kernels' {@code layout} argument. Kernel texts of earlier builds read it too, so new values are appended.
+     * Builds the kernels' {@code layout} argument. Kernels of earlier builds read it too, so new values must be
+     * appended.
      *
-     * @param widened whether bf16 products are made in fp32
+     * @param widened whether bf16 matmuls are computed in fp32
      */
     static long[] dims(ParameterTable table, boolean widened, Arithmetic arithmetic) {
         ModelSpec spec = table.spec();
@@ -41,7 +42,7 @@ final class KernelLayout {
 
     /** The lengths of the parts of a layer's adapter, as {@code kernels/lora.ts} lists them. */
     static long[] adapterSizes(ParameterTable table, int layer) {
-        // products of the same input share one part for their A
+        // projections with the same input share one part for their A matrices
         int[] partOfA = {0, 0, 0, 1, 2, 2, 3};
         int firstB = 4;
         long[] sizes = new long[firstB + partOfA.length];

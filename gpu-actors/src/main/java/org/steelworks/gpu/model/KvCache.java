@@ -11,12 +11,12 @@ public final class KvCache implements AutoCloseable {
         this.capacity = capacity;
     }
 
-    /** Positions that it has room for. */
+    /** The maximum number of positions. */
     public int capacity() {
         return capacity;
     }
 
-    /** Positions read. */
+    /** The number of cached positions. */
     public int length() {
         return length;
     }
@@ -25,7 +25,7 @@ public final class KvCache implements AutoCloseable {
         length += positions;
     }
 
-    /** Forgets the positions from {@code end} on, which is at least 1. In a pool, the capacity shrinks too. */
+    /** Drops the positions from {@code end} on, which must be at least 1. In a pool, the capacity shrinks too. */
     public void truncate(int end) {
         length = Math.min(length, end);
         if (store.reclaims()) {

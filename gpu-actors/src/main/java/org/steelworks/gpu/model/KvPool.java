@@ -17,9 +17,11 @@ import org.steelworks.gpu.tensor.DeviceTensor;
 import org.steelworks.gpu.tensor.TensorScope;
 
 /**
- * Keeps the caches of all sequences in one bf16 tensor for each layer, so that one attention call reads them all. A cache is a
- * range of adjacent positions. When no gap fits a new cache, the pool closes its gaps, and grows only if that is not enough. It
- * frees its memory with its last cache. No bit depends on its size or on a cache's place. Device thread only.
+ * Stores the KV caches of all sequences in one bf16 tensor per layer, so that a single attention call covers them all.
+ * Each cache is a contiguous range of positions.
+ *
+ * <p>If no gap fits a new cache, the pool compacts, and grows only if that is not enough. It frees its memory when its
+ * last cache is closed. Results depend neither on the pool's size nor on a cache's offset. Device thread only.
  */
 final class KvPool implements KvStore {
     private final KernelLibrary library;
@@ -28,7 +30,7 @@ final class KvPool implements KvStore {
     private final Runnable onEmpty;
     private final Map<KvCache, Integer> starts = new HashMap<>();
     private final List<DeviceTensor> layers = new ArrayList<>();
-    /** Positions that every layer has. */
+    /** The capacity of each layer's tensor, in positions. */
     private int size;
 
     /** @param onEmpty runs when the last cache is closed */
@@ -71,7 +73,7 @@ final class KvPool implements KvStore {
                 .toList();
     }
 
-    /** The start of the first free range with so many positions. */
+    /** Returns the start of the first free range with at least the given length. */
     private OptionalInt gap(int positions) {
         int free = 0;
         for (KvCache cache : inOrder()) {
@@ -114,7 +116,7 @@ final class KvPool implements KvStore {
         return free;
     }
 
-    /** If the memory does not suffice, the pool keeps its size and its caches. */
+    /** Grows the pool. If memory runs out, the pool keeps its size and its caches. */
     private void grow(long positions) {
         int larger = Math.toIntExact(positions);
         int grown = 0;

@@ -12,7 +12,7 @@ interface KvStore {
 
     KvCache open(int capacity);
 
-    /** Prepares for further caches with so many positions in all. */
+    /** Reserves memory for further caches with the given total number of positions. */
     default void reserve(long positions) {}
 
     /** Whether the positions that a cache gives up can serve other caches. */
@@ -22,10 +22,10 @@ interface KvStore {
     void copy(KvCache from, KvCache to, int first, int end);
 
     /**
-     * For a pass that adds {@code tokens} positions to each cache.
+     * Builds the kernel arguments for a pass that adds {@code tokens} positions to each cache.
      *
-     * @param rows of the pass; those without a cache are idle
-     * @param scope owns the tensors that this makes
+     * @param rows the batch size. Rows without a cache are idle.
+     * @param scope owns the created tensors
      */
     Arguments arguments(List<KvCache> caches, int rows, int tokens, TensorScope scope);
 

@@ -5,9 +5,9 @@ import org.steelworks.gpu.tensor.DeviceTensor;
 
 /** A decoder layer's passes; the same object serves all layers. Device thread only. */
 interface Layer {
-    /** A forward pass and what its backward pass needs; owns all of it, the layer's input included. */
+    /** The saved state of a forward pass. It owns all tensors needed for backward, including the layer's input. */
     interface Trace extends AutoCloseable {
-        /** The layer's output; whoever takes it closes it. */
+        /** The layer's output. The caller must close it. */
         DeviceTensor out();
 
         /** Stores the layer's flat gradients and gives the gradient of its input, which the caller owns. */
@@ -17,16 +17,19 @@ interface Layer {
         void close();
     }
 
-    /** Output without anything kept; the caller owns it. */
+    /** Runs the forward pass without saving activations. The caller owns the output. */
     DeviceTensor infer(DeviceVectors weights, int section, DeviceTensor input, DecoderLayer.Places places);
 
-    /** Output with what the backward pass needs, which the caller owns; takes over {@code input}. */
+    /**
+     * Runs the forward pass and saves its activations. The caller owns the trace, which takes ownership of
+     * {@code input}.
+     */
     Trace trace(DeviceVectors weights, int section, DeviceTensor input, DecoderLayer.Places places);
 
     /**
-     * Output at the positions after those that the caches hold, which take the new keys and values.
+     * Runs the forward pass on new positions and appends their keys and values to the caches.
      *
-     * @param caches like {@code pasts}, from {@link KvStore#arguments}
+     * @param caches the cache tensors from {@link KvStore#arguments}, which also provides {@code pasts}
      */
     DeviceTensor extend(
             DeviceVectors weights,

@@ -5,8 +5,8 @@ import java.util.stream.IntStream;
 import org.steelworks.gpu.objective.TokenObjective;
 
 /**
- * The tokens of a micro-batch that have a target, as one row for the head. An objective still sees them at their places in the
- * micro-batch. Pure.
+ * The tokens of a micro-batch that have a target, gathered into one row for the head. An objective still receives them
+ * at their original positions. Pure.
  *
  * @param rows the micro-batch
  * @param computed the index of each token in the last layer's output
@@ -23,7 +23,7 @@ record LearntTokens(MicroBatch rows, int[] computed, int[] origins) {
                 rows, computed, Arrays.stream(computed).map(i -> all[i]).toArray());
     }
 
-    /** One row with their targets. Its ids are the indices {@link #computed}. */
+    /** Returns the gathered row with its targets. Its ids field holds the indices {@link #computed}. */
     MicroBatch row() {
         return MicroBatch.of(
                 Arrays.stream(computed).asLongStream().toArray(),
@@ -31,7 +31,7 @@ record LearntTokens(MicroBatch rows, int[] computed, int[] origins) {
                 1);
     }
 
-    /** Moves values of the row to their places in the micro-batch. */
+    /** Scatters the row's values back to their positions in the micro-batch. */
     TokenObjective.Seen spread(TokenObjective.Seen row) {
         boolean[] learnt = new boolean[rows.positions()];
         float[] logProbs = new float[learnt.length];
@@ -44,7 +44,7 @@ record LearntTokens(MicroBatch rows, int[] computed, int[] origins) {
         return new TokenObjective.Seen(rows.batch(), rows.length(), learnt, logProbs, entropies);
     }
 
-    /** An objective of the micro-batch as one of the row. */
+    /** Adapts an objective on the micro-batch to the gathered row. */
     TokenObjective onRow(TokenObjective objective) {
         return new TokenObjective() {
             @Override

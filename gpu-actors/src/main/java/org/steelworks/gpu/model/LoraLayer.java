@@ -15,13 +15,13 @@ final class LoraLayer implements Layer {
     private final DeviceTensor eps;
     private final DeviceTensor scale;
 
-    /** Stands for the adapter of a layer that has none. */
+    /** A placeholder for layers without an adapter. */
     private final DeviceTensor empty;
 
-    /** Of each layer's adapter parts. */
+    /** The sizes of each layer's adapter parts. */
     private final List<DeviceTensor> sizes = new ArrayList<>();
 
-    /** @param constants owns the tensors that this makes */
+    /** @param constants owns the created tensors */
     LoraLayer(
             KernelLibrary library,
             Narrowing narrowing,

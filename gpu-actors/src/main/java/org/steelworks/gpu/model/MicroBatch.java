@@ -10,20 +10,20 @@ import org.steelworks.core.tensor.AlignedBuffers;
 import org.steelworks.core.tensor.DType;
 
 /**
- * Token ids of equally long sequences and the target of each position.
+ * The token ids and targets of equally long sequences.
  *
  * @param ids int64 [batch, length], row-major, direct, little-endian
- * @param targets int64 [batch, length]: the next token, or the ignored id
- * @param batch sequences
- * @param length positions of each
- * @param layout where they have examples and padding
- * @param group how many consecutive rows answer the same prompt; 0 where rows are unrelated
+ * @param targets int64 [batch, length]: the next token, or the ignore index
+ * @param batch the number of sequences
+ * @param length the sequence length
+ * @param layout the example boundaries and padding of each row
+ * @param group the number of consecutive rows that answer the same prompt, or 0 if rows are unrelated
  */
 public record MicroBatch(ByteBuffer ids, ByteBuffer targets, int batch, int length, RowLayout layout, int group) {
-    /** Target of a position whose next token is only read. */
+    /** The target of a position that is masked out of the loss. */
     public static final int NOT_LEARNT = -100;
 
-    /** Ignored id that no target has. */
+    /** An ignore index that matches no target. */
     public static final int NONE = -1;
 
     private static final int STRIDE = 8;
@@ -36,14 +36,13 @@ public record MicroBatch(ByteBuffer ids, ByteBuffer targets, int batch, int leng
         }
     }
 
-    /** Of plain text. */
+    /** Creates a batch without packing or padding. */
     MicroBatch(ByteBuffer ids, ByteBuffer targets, int batch, int length) {
         this(ids, targets, batch, length, RowLayout.whole(batch, length), 0);
     }
 
     /**
-     * Sequences of {@code length + 1} tokens each, one after another: inputs are all but the last, targets all but the
-     * first.
+     * Builds a batch from consecutive blocks of {@code length + 1} tokens. The targets are the inputs shifted by one.
      */
     public static MicroBatch ofBlocks(int[] tokens, int batch, int length) {
         if (tokens.length != batch * (length + 1)) {
@@ -63,8 +62,8 @@ public record MicroBatch(ByteBuffer ids, ByteBuffer targets, int batch, int leng
     }
 
     /**
-     * Rows of marked tokens, one after another, without the padding that all of them have; the length is a multiple of 8 where the
-     * rows have room for it. What is not learnt has the target {@link #NOT_LEARNT}.
+     * Builds a batch from consecutive rows of marked tokens. Padding common to all rows is trimmed, and the length is
+     * rounded up to a multiple of 8 within the row width. Masked positions get the target {@link #NOT_LEARNT}.
      */
     public static MicroBatch ofRows(int[] tokens, int batch) {
         int width = tokens.length / batch;
@@ -82,7 +81,7 @@ public record MicroBatch(ByteBuffer ids, ByteBuffer targets, int batch, int leng
             for (int i = 0; i < length; i++) {
                 int token = tokens[row * width + i];
                 int next = i + 1 < width ? tokens[row * width + i + 1] : 0;
-                // the first token of an example follows from nothing
+                // the first token of an example is never a target
                 boolean learnt = MarkedToken.isLearnt(next) && !MarkedToken.isBeginning(next);
                 ids.putLong(MarkedToken.id(token));
                 targets.putLong(learnt ? MarkedToken.id(next) : NOT_LEARNT);
@@ -96,7 +95,7 @@ public record MicroBatch(ByteBuffer ids, ByteBuffer targets, int batch, int leng
         return new MicroBatch(ids.flip(), targets.flip(), batch, length, new RowLayout(length, rows), 0);
     }
 
-    /** Given ids and targets, both row-major. */
+    /** Builds a batch from row-major ids and targets. */
     public static MicroBatch of(long[] ids, long[] targets, int batch) {
         ByteBuffer idBytes = AlignedBuffers.allocate(DType.I64, ids.length);
         idBytes.asLongBuffer().put(ids);
@@ -106,15 +105,15 @@ public record MicroBatch(ByteBuffer ids, ByteBuffer targets, int batch, int leng
     }
 
     /**
-     * The same rows with padding behind their texts.
+     * Returns the same rows, marked as right-padded.
      *
-     * @param ends where the padding of each row begins
+     * @param ends the position at which each row's padding starts
      */
     public MicroBatch padded(int... ends) {
         return new MicroBatch(ids, targets, batch, length, RowLayout.padded(length, ends), group);
     }
 
-    /** The same examples as one row without padding. Each still attends to itself alone. */
+    /** Packs the examples into one row without padding. Each example still attends only to itself. */
     public MicroBatch joined() {
         int[] kept = IntStream.range(0, positions())
                 .filter(at -> at % length < layout.rows().get(at / length).end())
@@ -149,22 +148,22 @@ public record MicroBatch(ByteBuffer ids, ByteBuffer targets, int batch, int leng
         return new MicroBatch(ids, targets, batch, length, layout, size);
     }
 
-    /** The token of a position, row after row. */
+    /** The token at a row-major index. */
     long id(int position) {
         return ids.getLong(ids.position() + position * Long.BYTES);
     }
 
-    /** The target of a position, row after row. */
+    /** The target at a row-major index. */
     long target(int position) {
         return targets.getLong(targets.position() + position * Long.BYTES);
     }
 
-    /** B x S. */
+    /** The total number of positions. */
     int positions() {
         return batch * length;
     }
 
-    /** Positions whose target is not {@code ignored}; fails at an id or target outside the vocabulary. */
+    /** Counts the targets other than {@code ignored}. Throws if an id or target is outside the vocabulary. */
     long checkedTargets(int vocabulary, int ignored) {
         long counted = 0;
         for (int i = 0; i < positions(); i++) {

@@ -1,15 +1,15 @@
 package org.steelworks.gpu.model;
 
 /**
- * What a micro-batch's forward pass says.
+ * The loss of a micro-batch.
  *
- * @param value the loss as the recipe normalises it; NaN without any target
- * @param sum over the targets, added in fp64 chunk by chunk
- * @param targets positions that count, or whatever else the loss is a mean of
- * @param figures sums for people, as the objective has them
+ * @param value the loss with the recipe's normalization. A mean over no targets is NaN.
+ * @param sum the sum over the targets, accumulated in fp64 chunk by chunk
+ * @param targets the number of items that the loss averages over, usually target positions
+ * @param figures the objective's metric sums, for reporting
  */
 public record MicroBatchLoss(double value, double sum, long targets, double[] figures) {
-    /** Both together, of losses that are sums. */
+    /** Adds two losses. Both must be sums, not means. */
     public MicroBatchLoss plus(MicroBatchLoss other) {
         double[] both = figures.clone();
         for (int i = 0; i < both.length; i++) {
@@ -18,12 +18,12 @@ public record MicroBatchLoss(double value, double sum, long targets, double[] fi
         return new MicroBatchLoss(value + other.value, sum + other.sum, targets + other.targets, both);
     }
 
-    /** The same with other figures. */
+    /** Returns a copy with different metric sums. */
     public MicroBatchLoss with(double[] others) {
         return new MicroBatchLoss(value, sum, targets, others);
     }
 
-    /** Without figures. */
+    /** Creates a loss without metric sums. */
     public MicroBatchLoss(double value, double sum, long targets) {
         this(value, sum, targets, new double[0]);
     }

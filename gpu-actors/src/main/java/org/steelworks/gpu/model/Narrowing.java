@@ -7,8 +7,8 @@ import org.steelworks.gpu.tensor.DeviceTensor;
 import org.steelworks.gpu.tensor.TensorScope;
 
 /**
- * Which copy of a matrix its products read: the fp32 weights themselves, or in bf16-mixed a bf16 copy made for the
- * pass. A gradient of the copy is the gradient of the weights; it is added to sums in fp32. Device thread only.
+ * Casts weights to the matmul dtype. fp32 uses the weights directly, and bf16-mixed uses a bf16 copy for each pass. The
+ * copy's gradient is used as the weights' gradient and accumulated in fp32. Device thread only.
  */
 final class Narrowing {
     private final boolean mixed;
@@ -23,7 +23,10 @@ final class Narrowing {
         return mixed;
     }
 
-    /** What a product reads; a copy is owned by {@code scope}. Weights that are bf16 already are not copied. */
+    /**
+     * Returns the weights in the matmul dtype. {@code scope} owns any copy. Weights that are already bf16 are not
+     * copied.
+     */
     DeviceTensor plain(DeviceTensor weights, TensorScope scope) {
         return mixed ? scope.own(copy.call(weights)) : weights;
     }

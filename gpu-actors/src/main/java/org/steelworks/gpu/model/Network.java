@@ -24,7 +24,7 @@ final class Network implements AutoCloseable {
     private final TensorScope constants = new TensorScope();
     private final DecoderLayer plainLayer;
 
-    /** Null where the model has no adapter. */
+    /** Null if the model has no adapter. */
     private final LoraLayer loraLayer;
 
     private final Arithmetic arithmetic;
@@ -52,7 +52,7 @@ final class Network implements AutoCloseable {
         this.embeddingBackward = library.kernel("embedding_backward");
     }
 
-    /** The frozen base alone is computed as any model without an adapter. */
+    /** Selects the layer implementation. A frozen base without its adapter uses the plain layer. */
     Layer layer(DeviceVectors weights) {
         return weights.isAdapter() ? loraLayer : plainLayer;
     }
@@ -78,12 +78,12 @@ final class Network implements AutoCloseable {
         return scope.own(library.input(batch.targets(), DType.I64, batch.batch(), batch.length()));
     }
 
-    /** For positions of plain text. */
+    /** Builds the positional inputs for a contiguous range of positions. */
     DecoderLayer.Places places(int from, int to, TensorScope scope) {
         return new DecoderLayer.Places(scope.own(rotary.cos(from, to)), scope.own(rotary.sin(from, to)), null);
     }
 
-    /** For one position of each of several sequences. */
+    /** Builds the positional inputs for one position per sequence. */
     DecoderLayer.Places placesAt(int[] positions, TensorScope scope) {
         return placesAt(positions.length, positions, null, scope);
     }
@@ -93,7 +93,10 @@ final class Network implements AutoCloseable {
                 scope.own(rotary.cosAt(rows, positions)), scope.own(rotary.sinAt(rows, positions)), parts);
     }
 
-    /** Rows attend in parts only where that makes a difference: causal attention sees no padding behind a text. */
+    /**
+     * Builds a batch's positional inputs. Attention is segmented only if needed, since right padding does not affect a
+     * causal model.
+     */
     DecoderLayer.Places places(MicroBatch batch, TensorScope scope) {
         RowLayout layout = batch.layout();
         boolean mixes = mixesPositions();
@@ -108,10 +111,10 @@ final class Network implements AutoCloseable {
     }
 
     /**
-     * What a pass with a {@code TokenObjective} computes.
+     * A batch arranged for a pass with a {@code TokenObjective}.
      *
-     * @param batch what the layers compute
-     * @param learnt what the head computes; null for all positions
+     * @param batch the input of the layers
+     * @param learnt the positions that the head computes, or null for all
      */
     record Arranged(MicroBatch batch, DecoderLayer.Places places, LearntTokens learnt) {}
 

@@ -3,8 +3,8 @@ package org.steelworks.gpu.model;
 import org.steelworks.core.spec.RopeSpec;
 
 /**
- * The angle by which each pair of a head turns from one position to the next. The formulas and their roundings to fp32 are
- * those of {@code modeling_rope_utils.py} in transformers. Pure, and equal on every machine.
+ * Computes the RoPE frequencies, in radians per position. The formulas and their fp32 roundings match
+ * {@code modeling_rope_utils.py} in transformers. Pure, with identical results on every machine.
  */
 public final class RotaryFrequencies {
     private RotaryFrequencies() {}
@@ -33,7 +33,7 @@ public final class RotaryFrequencies {
         return frequencies;
     }
 
-    /** Share of the unscaled frequency: a ramp over the number of turns within the original positions. */
+    /** The weight of the unscaled frequency: a ramp over the number of rotations within the original context length. */
     private static float keptByLlama3(RopeSpec rope, float frequency) {
         float wavelength = (float) (2 * Math.PI) / frequency;
         float turns = rope.originalPositions() / wavelength;
@@ -42,7 +42,7 @@ public final class RotaryFrequencies {
                 : Math.min(1, (turns - (float) rope.slowTurns()) / (float) (rope.fastTurns() - rope.slowTurns()));
     }
 
-    /** Share of the unscaled frequency: a ramp over the index of the pair. */
+    /** The weight of the unscaled frequency: a ramp over the pair index. */
     private static float keptByYarn(RopeSpec rope, int headSize, int pair) {
         double fast = pairWith(rope.fastTurns(), rope, headSize);
         double slow = pairWith(rope.slowTurns(), rope, headSize);
@@ -52,7 +52,7 @@ public final class RotaryFrequencies {
         return 1 - Math.max(0, Math.min(1, ramp));
     }
 
-    /** The fractional index of the pair that makes this many turns within the original positions. */
+    /** The fractional index of the pair that makes this many rotations within the original context length. */
     private static double pairWith(double turns, RopeSpec rope, int headSize) {
         return headSize
                 * StrictMath.log(rope.originalPositions() / (turns * 2 * Math.PI))

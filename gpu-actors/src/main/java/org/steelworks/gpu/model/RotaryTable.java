@@ -9,9 +9,11 @@ import org.steelworks.gpu.kernel.KernelLibrary;
 import org.steelworks.gpu.tensor.DeviceTensor;
 
 /**
- * Cosines and sines of the rotary embedding, fp32 [positions, head size], both halves equal:
- * angle = position x {@linkplain RotaryFrequencies frequency}. The angle is rounded to fp32 as in the
- * original; cosine and sine are taken by {@link StrictMath}, so every machine has the same table. Grown on demand.
+ * The cosines and sines of the rotary embedding, fp32 [positions, head size], with equal halves. The table grows on
+ * demand.
+ *
+ * <p>Each angle is position x {@linkplain RotaryFrequencies frequency}, rounded to fp32 as in Steel-LLM.
+ * {@link StrictMath} makes the table identical on every machine.
  */
 final class RotaryTable {
     private static final int GROWTH = 256;

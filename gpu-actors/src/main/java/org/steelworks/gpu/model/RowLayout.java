@@ -5,24 +5,24 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * Where the rows of a micro-batch have examples and padding. An example has positions from 0 and sees itself alone; padding is
- * behind the last one.
+ * The example boundaries and padding of a micro-batch's rows. Each example starts at position 0 and attends only to
+ * itself. Padding follows the last example.
  *
- * @param length of all rows
- * @param rows one after another
+ * @param length the length of every row
+ * @param rows the layout of each row
  */
 public record RowLayout(int length, List<Row> rows) {
     /**
-     * One row.
+     * The layout of one row.
      *
-     * @param firsts where its examples begin, the first at 0
-     * @param end where its padding begins
+     * @param firsts the start offsets of its examples, beginning with 0
+     * @param end the offset at which padding starts
      */
     public record Row(int[] firsts, int end) {}
 
     private static final int[] ALONE = {0};
 
-    /** Rows of plain text. */
+    /** Creates a layout without packing or padding. */
     static RowLayout whole(int rows, int length) {
         return padded(length, filled(rows, length));
     }
@@ -33,7 +33,7 @@ public record RowLayout(int length, List<Row> rows) {
         return ends;
     }
 
-    /** One text in each row, and padding behind it. */
+    /** Creates a layout with one right-padded sequence per row. */
     static RowLayout padded(int length, int... ends) {
         return new RowLayout(
                 length, Arrays.stream(ends).mapToObj(end -> new Row(ALONE, end)).toList());
@@ -49,7 +49,7 @@ public record RowLayout(int length, List<Row> rows) {
         return rows.stream().anyMatch(row -> row.end < length);
     }
 
-    /** The place of each token in its example, row after row; those of padding go on. */
+    /** Returns the row-major position ids. They restart with each example and continue through the padding. */
     int[] positions() {
         int[] positions = new int[rows.size() * length];
         int at = 0;
@@ -64,9 +64,11 @@ public record RowLayout(int length, List<Row> rows) {
     }
 
     /**
-     * The stretches that attend by themselves, as the kernels want them: row, first query, end of queries, first key, end of keys.
+     * Returns the attention segments for the kernels. Each has five values: row, first query, end of queries, first
+     * key, end of keys.
      *
-     * @param paddingCounts whether something depends on what padding sees: the tokens before it, but no padding
+     * @param paddingCounts whether outputs at padding positions affect the result. If so, padding attends to the last
+     *     example but not to itself.
      */
     long[] parts(boolean paddingCounts) {
         List<long[]> parts = new ArrayList<>();

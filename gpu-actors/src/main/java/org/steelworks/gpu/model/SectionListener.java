@@ -1,22 +1,22 @@
 package org.steelworks.gpu.model;
 
-/** Follows the pass of a micro-batch section by section, on the device thread. */
+/** Per-section hooks for a micro-batch's forward and backward pass. Called on the device thread. */
 @FunctionalInterface
 public interface SectionListener {
-    /** No one listens. */
+    /** Does nothing. */
     SectionListener NONE = section -> {};
 
     /**
-     * A section's flat gradients are complete for this micro-batch. Sections come in the order head, last layer .. first
-     * layer, embedding.
+     * Called when a section's gradients are complete for this micro-batch. The order is head, layers from last to
+     * first, embedding.
      */
     void onGradient(int section);
 
     /**
-     * A section's weights are about to be read for the first time in this pass: whoever has to wait for them waits here.
-     * Sections come in the order embedding, first layer .. last layer, head.
+     * Called before a section's weights are first read in this pass. It may block until they are ready. The order is
+     * embedding, layers from first to last, head.
      *
-     * @throws ComputeCancelled when they are not waited for any more
+     * @throws ComputeCancelled if the wait is cancelled
      */
     default void beforeForward(int section) {}
 }

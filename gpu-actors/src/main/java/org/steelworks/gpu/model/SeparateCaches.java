@@ -14,7 +14,7 @@ import org.steelworks.gpu.tensor.TensorScope;
 final class SeparateCaches implements KvStore {
     private final KernelLibrary library;
     private final ModelSpec spec;
-    /** Of each cache: the keys of the first layer, its values, the keys of the second layer, and so on. */
+    /** Each cache's tensors: the first layer's keys and values, then the second layer's, and so on. */
     private final Map<KvCache, List<DeviceTensor>> tensors = new HashMap<>();
 
     SeparateCaches(KernelLibrary library, ModelSpec spec) {

@@ -5,12 +5,14 @@ import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 
 /**
- * Groups of answers as one row, in which each prompt occurs once. A group is its prompt and then its answers. An answer continues
- * the prompt's positions, and attends to the prompt and to itself. It starts with the prompt's last token, whose target differs
- * from answer to answer, and ends at its last target. There is no padding. Pure.
+ * Packs groups of answers into one row without padding, so that each prompt is computed once. A group is laid out as
+ * its prompt followed by its answers. Pure.
  *
- * @param origins for each token of the row, its index in the micro-batch
- * @param parts the stretches that attend by themselves, as in {@link RowLayout#parts}
+ * <p>An answer continues the prompt's positions and attends to the prompt and to itself. It starts with the prompt's
+ * last token, whose target differs between answers, and ends at its last target.
+ *
+ * @param origins the micro-batch index of each token in the row
+ * @param parts the attention segments, as in {@link RowLayout#parts}
  */
 record SharedPrompts(int[] origins, long[] parts) {
 

@@ -19,13 +19,14 @@ import org.steelworks.gpu.tensor.Placement;
 import org.steelworks.gpu.tensor.TensorScope;
 
 /**
- * The decoder: embedding, layers, head. Weights and gradients stay in the caller's flat vectors; a layer is a
- * few kernel calls forward and backward. A function of its arguments: equal arguments give equal bits at one thread
- * count. Every method asks its cancel flag between kernel calls and throws {@link ComputeCancelled} when it is set;
- * native memory of a call is free when the call ends, however it ends. Device thread only.
+ * The decoder model: embedding, layers and head. Weights and gradients stay in the caller's flat vectors. Each layer
+ * takes a few kernel calls forward and backward. For a fixed thread count, equal arguments give bit-identical results.
+ *
+ * <p>Methods poll their cancel flag between kernel calls and throw {@link ComputeCancelled} if it is set. A call frees
+ * its temporary native memory even if it fails. Device thread only.
  */
 public final class SteelDecoder implements AutoCloseable {
-    /** Rows of one chunk of the head for a vocabulary; part of the fingerprint. */
+    /** The number of rows per head chunk for a vocabulary size. It is part of the fingerprint. */
     public static int headChunkRows(int vocabulary, TrainSpec.Device device) {
         return Head.chunkRows(vocabulary, Placement.of(device));
     }
@@ -35,14 +36,14 @@ public final class SteelDecoder implements AutoCloseable {
     private final KvStore store;
 
     /**
-     * @param precision of the matrix products; weights, gradients and the residual stream are fp32 in any case
-     * @throws DeviceMissingException when the GPU does not support the model's head size or the precision
+     * @param precision the matmul precision. Master weights, gradients and the residual stream are always fp32.
+     * @throws DeviceMissingException if the GPU does not support the model's head size or the precision
      */
     public SteelDecoder(KernelLibrary library, ParameterTable table, TrainSpec.Precision precision) {
         this(library, table, precision, Arithmetic.NEWEST);
     }
 
-    /** The same with the arithmetic of a run's chapter. */
+    /** Creates a decoder with the arithmetic version of a run's chapter. */
     public SteelDecoder(
             KernelLibrary library, ParameterTable table, TrainSpec.Precision precision, Arithmetic arithmetic) {
         if (library.memory().placement() == Placement.CUDA) {
@@ -67,7 +68,7 @@ public final class SteelDecoder implements AutoCloseable {
         return network.table;
     }
 
-    /** Weights on the device, as they are now; the caller closes them. */
+    /** Loads the current weights onto the device. The caller closes the result. */
     public DeviceVectors bind(FlatVectors weights) {
         DeviceVectors bound = network.bind(weights);
         bound.load();
@@ -75,24 +76,23 @@ public final class SteelDecoder implements AutoCloseable {
     }
 
     /**
-     * Vectors of the host on the device: weights that are loaded section by section, or a gradient, which needs a device that
-     * {@linkplain Placement#shared() shares the host's memory}. The caller closes them.
+     * Wraps host vectors without loading them. Weights are later loaded section by section. Gradients require a device
+     * that {@linkplain Placement#shared() shares host memory}. The caller closes the result.
      */
     public DeviceVectors mirror(FlatVectors host) {
         return network.bind(host);
     }
 
-    /** A gradient that the device alone has; the caller closes it. */
+    /** Allocates a device-only gradient. The caller closes it. */
     public DeviceVectors gradientAlone() {
         return DeviceVectors.alone(network.library, network.table);
     }
 
-    /** Where it computes. */
     public Placement placement() {
         return network.memory.placement();
     }
 
-    /** Loss of one micro-batch and its gradient, which overwrites {@code gradient}; for a pass alone. */
+    /** Runs a standalone forward and backward pass on host vectors, overwriting {@code gradient}. */
     public MicroBatchLoss forwardBackward(
             MicroBatch batch,
             FlatVectors weights,
@@ -121,12 +121,12 @@ public final class SteelDecoder implements AutoCloseable {
     }
 
     /**
-     * Loss of one micro-batch and its gradient.
+     * Computes the loss and gradient of one micro-batch.
      *
-     * @param weights loaded section by section as far as they are not on the device yet
-     * @param recomputeLayers first layers whose activations are computed again in the backward pass instead of kept;
-     *     the bits do not depend on it
-     * @param listener follows each section
+     * @param weights the weights. Stale sections are loaded as they are needed.
+     * @param recomputeLayers the number of leading layers that use activation checkpointing. It does not affect the
+     *     results.
+     * @param listener is called for each section
      */
     public MicroBatchLoss forwardBackward(
             MicroBatch batch,
@@ -146,7 +146,7 @@ public final class SteelDecoder implements AutoCloseable {
         }
     }
 
-    /** The same for a loss of any function of what the model thinks of the tokens that are learnt. */
+    /** Computes the loss and gradient of one micro-batch for a {@link TokenObjective}. */
     public MicroBatchLoss forwardBackward(
             MicroBatch batch,
             DeviceVectors weights,
@@ -161,15 +161,15 @@ public final class SteelDecoder implements AutoCloseable {
         }
     }
 
-    /** What the model thinks of the tokens that are learnt, without gradients and entropies. */
+    /** Computes the target log-probabilities, without gradients or entropies. */
     public TokenObjective.Seen seen(MicroBatch batch, DeviceVectors weights, BooleanSupplier cancelled) {
         return seen(batch, weights, false, cancelled);
     }
 
     /**
-     * What the model thinks of the tokens that are learnt, without gradients.
+     * Computes the target log-probabilities without gradients.
      *
-     * @param entropies whether they are asked for
+     * @param entropies whether to compute the entropies too
      */
     public TokenObjective.Seen seen(
             MicroBatch batch, DeviceVectors weights, boolean entropies, BooleanSupplier cancelled) {
@@ -246,12 +246,15 @@ public final class SteelDecoder implements AutoCloseable {
         return store.open(capacity);
     }
 
-    /** Call this directly before opening caches with so many positions in all. A pool then takes exactly their memory. */
+    /**
+     * Reserves memory for caches with the given total positions. Call it just before opening them, so that a pool
+     * allocates no spare capacity.
+     */
     public void reserveCaches(long positions) {
         store.reserve(positions);
     }
 
-    /** Takes over positions of another sequence that begins with the same tokens, up to {@code end}. */
+    /** Copies the cached positions up to {@code end} from a sequence with the same prefix. */
     public void copy(KvCache from, KvCache to, int end) {
         int first = to.length();
         if (end < first || end > from.length() || end > to.capacity()) {
@@ -262,7 +265,7 @@ public final class SteelDecoder implements AutoCloseable {
         to.grow(end - first);
     }
 
-    /** Reads tokens of one sequence behind those that its cache holds, and gives the last layer's output, which the caller owns. */
+    /** Prefills tokens after the cached ones and returns the last layer's hidden states, which the caller owns. */
     public DeviceTensor read(int[] ids, DeviceVectors weights, KvCache cache, BooleanSupplier cancelled) {
         int past = cache.length();
         checkRoom(cache, ids.length);
@@ -278,10 +281,10 @@ public final class SteelDecoder implements AutoCloseable {
     }
 
     /**
-     * Reads one token of each of several sequences and writes the fp32 logits behind it, [rows, vocabulary], into {@code out}.
-     * The bits of a row depend on its sequence and on {@code rows}, not on its neighbours nor on its place.
+     * Decodes one token per sequence and writes the fp32 next-token logits, [rows, vocabulary], into {@code out}. A
+     * row's result depends on its sequence and on {@code rows}, but not on its index or the other rows.
      *
-     * @param rows that are computed; those without a sequence are idle
+     * @param rows the batch size. Rows without a sequence are idle.
      */
     public void step(
             int[] ids,
@@ -323,7 +326,7 @@ public final class SteelDecoder implements AutoCloseable {
         MicroBatch batch = MicroBatch.of(longs, longs, rows);
         checkIds(batch);
         if (decoding.pooled() && network.spec.tied()) {
-            // until the last cache is closed, because the weights cannot change before that
+            // cached until the last KV cache is closed, because the weights cannot change before then
             network.head.keepVocabulary(weights);
         }
         try (TensorScope scope = new TensorScope()) {
@@ -349,7 +352,7 @@ public final class SteelDecoder implements AutoCloseable {
         }
     }
 
-    /** Writes the fp32 logits behind the last position of each sequence, [batch, vocabulary], into {@code out}. */
+    /** Writes the fp32 logits of each sequence's last hidden state, [batch, vocabulary], into {@code out}. */
     public void logitsBehind(DeviceTensor h, DeviceVectors weights, ByteBuffer out, BooleanSupplier cancelled) {
         logitsBehind(h, weights, out, new Cancellation(cancelled));
     }
@@ -359,18 +362,21 @@ public final class SteelDecoder implements AutoCloseable {
         return network.library.kernel("last_rows").call(h);
     }
 
-    /** An output that stands before the first token of a sequence, whose log-probability means nothing; the caller owns it. */
+    /**
+     * Returns a dummy hidden state to precede the first token, whose log-probability is meaningless. The caller owns
+     * it.
+     */
     public DeviceTensor beforeFirst() {
         return network.memory.zeros(1, 1, network.spec.hiddenSize());
     }
 
     /**
-     * What the model thought of tokens it has read: for each its log-probability, then those of the most likely ones, then
+     * Scores prefilled tokens. Each result row has the token's log-probability, the top log-probabilities and then
      * their ids.
      *
-     * @param before the output behind the token before the first of them, [1, 1, width]
-     * @param h the output behind each of them
-     * @param count how many of the most likely tokens
+     * @param before the hidden state of the token that precedes {@code ids}, [1, 1, width]
+     * @param h the hidden states of {@code ids}
+     * @param count the number of top tokens
      */
     public float[][] alternatives(DeviceTensor before, DeviceTensor h, int[] ids, DeviceVectors weights, int count) {
         long[] longs = Arrays.stream(ids).asLongStream().toArray();

@@ -23,8 +23,8 @@ public final class SumTransfer {
     private ByteBuffer staging;
 
     /**
-     * @param dtype of the sums
-     * @param source of host memory that the device copies to
+     * @param dtype the element type of the sums
+     * @param source allocates the host memory that the device copies to
      */
     public SumTransfer(KernelLibrary library, ParameterTable table, DType dtype, BufferSource source) {
         this.library = library;
@@ -33,7 +33,7 @@ public final class SumTransfer {
         this.stagingBytes = table.longestVector() * dtype.bytes();
     }
 
-    /** A sum in the given memory, which takes none of the device's. The caller closes it. */
+    /** Creates a sum in the given host memory, using no device memory. The caller closes it. */
     public DeviceVectors sumOnHost(FlatVectors memory) {
         return DeviceVectors.of(library, memory, true);
     }

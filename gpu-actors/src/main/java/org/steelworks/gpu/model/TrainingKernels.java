@@ -7,7 +7,7 @@ import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.ObjectiveSpec;
 import org.steelworks.core.spec.RunKind;
 
-/** The kernels that the weights of a run depend on: those of its steps and validations, not those that only serve other ends. */
+/** Lists the kernels that a run's training and validation steps depend on. */
 public final class TrainingKernels {
     private static final List<String> ALWAYS = List.of(
             "adamw",
@@ -33,9 +33,9 @@ public final class TrainingKernels {
     private TrainingKernels() {}
 
     /**
-     * By name; what they call belongs to them.
+     * Returns the kernel names. Their callees are implied.
      *
-     * @param objective null for plain text
+     * @param objective null for pretraining
      */
     public static List<String> of(ModelSpec model, ObjectiveSpec objective, Arithmetic arithmetic) {
         List<String> kernels = new ArrayList<>(ALWAYS);
@@ -47,7 +47,7 @@ public final class TrainingKernels {
             kernels.addAll(
                     switch (objective.kind()) {
                         case DPO -> List.of("apart_forward", "apart_backward", "head_seen", "head_weighted");
-                        // its answers are written by the kernels that generate
+                        // GRPO also uses the generation kernels for its rollouts
                         case GRPO ->
                             List.of(
                                     "head_seen",

@@ -9,7 +9,7 @@ import org.steelworks.gpu.tensor.TensorScope;
 
 /** Forward and backward of one micro-batch; owns every tensor it makes, but not the views it is given. */
 final class TrainingPass implements AutoCloseable {
-    /** What the backward pass needs of a layer: its input alone, or a trace that is kept. */
+    /** A layer's saved state for backward: only the input if the layer is recomputed, otherwise the full trace. */
     private record Kept(DeviceTensor input, Layer.Trace trace) {}
 
     private final Network network;
@@ -33,7 +33,7 @@ final class TrainingPass implements AutoCloseable {
         this.weights = weights;
     }
 
-    /** What the head makes of the last layer's output. */
+    /** Runs the head's forward and backward pass on the last layer's output. */
     private interface Top {
         Ended end(DeviceTensor h, DeviceTensor targets);
     }
@@ -55,7 +55,7 @@ final class TrainingPass implements AutoCloseable {
         });
     }
 
-    /** The same for a loss of any function of what the model thinks of the targets. */
+    /** Runs the pass with a {@link TokenObjective}. */
     MicroBatchLoss run(MicroBatch batch, TokenObjective objective, SectionListener listener) {
         Network.Arranged arranged = network.arrange(batch, scope);
         return run(arranged.batch(), arranged.places(), listener, (h, wanted) -> {
@@ -111,7 +111,7 @@ final class TrainingPass implements AutoCloseable {
         return h;
     }
 
-    /** A section's weights are read from here on. */
+    /** Waits for a section's weights and loads them before their first use. */
     private void begin(int section, SectionListener listener) {
         listener.beforeForward(section);
         weights.load(section);

@@ -1,16 +1,16 @@
 package org.steelworks.gpu.objective;
 
-/** How much better each answer of a group is than the others: GRPO's advantage. */
+/** Computes GRPO's group-relative advantages. */
 public final class Advantages {
     private static final double EPSILON = 1e-6;
 
     private Advantages() {}
 
     /**
-     * Of the rewards of one prompt's answers.
+     * Computes the advantages from the rewards of one prompt's answers.
      *
-     * @param scaled whether differences are divided by the group's deviation
-     * @return exactly 0 for each where all rewards are equal; that of a single answer is its reward
+     * @param scaled whether to divide by the group's standard deviation
+     * @return exact zeros if all rewards are equal, except that a single answer's advantage is its reward
      */
     public static double[] of(double[] rewards, boolean scaled) {
         double[] advantages = new double[rewards.length];
@@ -36,7 +36,7 @@ public final class Advantages {
         return advantages;
     }
 
-    /** Whether no answer is better than another, whatever rounding would make of it. */
+    /** Whether all rewards are exactly equal. Unlike their rounded variance, this test is exact. */
     public static boolean allEqual(double[] rewards) {
         for (double reward : rewards) {
             if (reward != rewards[0]) {

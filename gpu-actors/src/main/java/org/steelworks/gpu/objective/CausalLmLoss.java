@@ -3,16 +3,15 @@ package org.steelworks.gpu.objective;
 import org.steelworks.core.spec.TrainSpec;
 
 /**
- * Cross-entropy of the next token: the sum over targets that are not the ignored id, divided by their number where the
- * loss is a mean over the micro-batch. A micro-batch without any target then has loss 0/0 = NaN and gradient 0, as in
- * the original.
+ * The next-token cross-entropy loss. With micro-batch normalization, a micro-batch without targets has loss NaN and
+ * gradient 0, as in Steel-LLM.
  *
- * @param ignoreIndex target id without loss and gradient
- * @param normalize micro-batch: mean over the micro-batch's targets; token: the sum, for a caller who divides by the
- *     number of targets of the whole step
- * @param zLoss weight of the squared log-sum-exp of the logits
- * @param labelSmoothing share of the loss spread evenly over the vocabulary
- * @param logitScale factor of the logits
+ * @param ignoreIndex the target id that is excluded from loss and gradient
+ * @param normalize {@code MICRO_BATCH} takes the mean over the micro-batch's targets. {@code TOKEN} takes the sum,
+ *     which the caller divides by the number of targets in the whole step.
+ * @param zLoss the weight of the squared log-sum-exp of the logits
+ * @param labelSmoothing the probability mass spread uniformly over the vocabulary
+ * @param logitScale the factor applied to the logits
  */
 public record CausalLmLoss(
         int ignoreIndex, TrainSpec.Loss.Normalize normalize, double zLoss, double labelSmoothing, double logitScale) {
@@ -30,7 +29,7 @@ public record CausalLmLoss(
                 train.ignoreIndex(), loss.normalize(), loss.zLoss(), loss.labelSmoothing(), loss.logitScale());
     }
 
-    /** The mean over all targets of a micro-batch, of logits scaled as in training. */
+    /** Creates the validation loss: the micro-batch mean, with the training logit scale. */
     public static CausalLmLoss validation(TrainSpec train, int ignoreIndex) {
         return new CausalLmLoss(
                 ignoreIndex,
@@ -45,7 +44,7 @@ public record CausalLmLoss(
         return new CausalLmLoss(ignoreIndex, TrainSpec.Loss.Normalize.MICRO_BATCH, 0, 0, 1);
     }
 
-    /** What each row's gradient is multiplied by, given the number of targets and the caller's factor. */
+    /** The scale of each row's gradient, given the number of targets and the caller's factor. */
     public double rowFactor(long targets, double factor) {
         if (targets == 0) {
             return 0;
@@ -53,7 +52,7 @@ public record CausalLmLoss(
         return normalize == TrainSpec.Loss.Normalize.TOKEN ? factor : factor / targets;
     }
 
-    /** What the gradient of each of a leaf's {@code microBatches} is multiplied by. */
+    /** The scale of each micro-batch's gradient within a leaf. */
     public double microBatchShare(int microBatches) {
         return normalize == TrainSpec.Loss.Normalize.TOKEN ? 1 : 1.0 / microBatches;
     }

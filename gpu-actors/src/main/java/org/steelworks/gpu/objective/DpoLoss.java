@@ -3,17 +3,17 @@ package org.steelworks.gpu.objective;
 import org.steelworks.core.spec.ObjectiveSpec;
 
 /**
- * DPO with the sigmoid loss. Rows are by turns the chosen and the rejected answer of a pair; the loss is a sum over pairs.
+ * The sigmoid DPO loss, summed over pairs. Rows alternate between the chosen and the rejected answer.
  *
- * @param reference log-probabilities that the reference gives each row: sums over its learnt tokens
- * @param rounded whether the policy's sums are rounded to fp32, as stored sums of the reference are
+ * @param reference the reference model's summed target log-probabilities for each row
+ * @param rounded whether to round the policy's sums to fp32, to match stored reference sums
  */
 public record DpoLoss(ObjectiveSpec.Dpo settings, double[] reference, boolean rounded) implements TokenObjective {
 
     public DpoLoss(ObjectiveSpec.Dpo settings, double[] reference) {
         this(settings, reference, false);
     }
-    /** Of {@link Weighed#figures}; each a sum over pairs. */
+    /** The indices into {@link Weighed#figures}. Each value is a sum over pairs. */
     public enum Figure {
         PAIRS,
         REWARD_CHOSEN,
@@ -35,7 +35,7 @@ public record DpoLoss(ObjectiveSpec.Dpo settings, double[] reference, boolean ro
             double margin = settings.beta() * (better - worse);
             double wrong = settings.labelSmoothing();
             loss += (1 - wrong) * softplus(-margin) + wrong * softplus(margin);
-            // how fast the loss grows with the margin
+            // the derivative of the loss with respect to the difference of the log-ratios
             double slope = settings.beta() * (wrong * sigmoid(margin) - (1 - wrong) * sigmoid(-margin));
             double own = settings.sftWeight() / Math.max(1, seen.learnt(chosen));
             loss -= own * seen.sum(chosen);
@@ -51,7 +51,7 @@ public record DpoLoss(ObjectiveSpec.Dpo settings, double[] reference, boolean ro
         return new Weighed(loss, seen.rows() / 2, tokens, new float[tokens.length], figures);
     }
 
-    /** The logarithm of how much likelier the answer is than the reference has it. */
+    /** The log-ratio of an answer's probability under the policy and the reference. */
     private double ratio(Seen seen, int row) {
         double sum = rounded ? (float) seen.sum(row) : seen.sum(row);
         return (sum - reference[row]) / divisor(seen, row);
@@ -71,7 +71,7 @@ public record DpoLoss(ObjectiveSpec.Dpo settings, double[] reference, boolean ro
         return 1 / (1 + StrictMath.exp(-x));
     }
 
-    /** log(1 + e^x), which does not overflow. */
+    /** Computes log(1 + e^x) without overflow. */
     private static double softplus(double x) {
         return Math.max(x, 0) + StrictMath.log1p(StrictMath.exp(-Math.abs(x)));
     }

@@ -4,18 +4,22 @@ import org.steelworks.core.reward.AnswerDigest;
 import org.steelworks.core.spec.ObjectiveSpec;
 
 /**
- * GRPO's clipped objective with the distance from the reference and the entropy. Rows are answers to prompts.
+ * GRPO's clipped objective with a KL penalty and an entropy bonus. Each row is one answer.
  *
- * @param advantages of each row's answer
- * @param before log-probabilities of the tokens when the answers were written, per position; null for now, when every ratio is 1
- * @param reference the same by the reference; null where its distance has no weight
+ * @param advantages the advantage of each row
+ * @param before the old policy's log-probability at each position, or null for on-policy updates, in which every ratio
+ *     is 1
+ * @param reference the reference model's log-probability at each position, or null if the KL weight is 0
  */
 public record GrpoLoss(ObjectiveSpec.Grpo settings, double[] advantages, float[] before, float[] reference)
         implements TokenObjective {
-    /** Beyond it the distance of a token is not learnt. */
+    /** A token's KL estimate is clamped to this value and has no gradient above it. */
     private static final double MOST_KL = 10;
 
-    /** Of {@link Weighed#figures}: sums over the learnt tokens, then those that whoever has the answers judged fills in. */
+    /**
+     * The indices into {@link Weighed#figures}. The first four are sums over target tokens. The caller fills in the
+     * rest from the rewards.
+     */
     public enum Figure {
         TOKENS,
         KL,

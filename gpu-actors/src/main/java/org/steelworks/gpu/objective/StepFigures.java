@@ -8,11 +8,11 @@ import org.steelworks.core.reward.AnswerDigest;
 import org.steelworks.core.spec.ObjectiveSpec;
 import org.steelworks.core.spec.RunKind;
 
-/** What the metrics of a step say besides its loss, made of the sums that an objective gives. */
+/** Derives a step's objective-specific metrics from the objective's sums. */
 public final class StepFigures {
     private StepFigures() {}
 
-    /** Digest of the answers and rewards of a step; null where the run writes none. */
+    /** Returns the digest of a step's answers and rewards, or null if the run generates none. */
     public static Digest128 answers(ObjectiveSpec objective, List<Double> sums) {
         if (objective == null || objective.kind() != RunKind.GRPO || sums.isEmpty()) {
             return null;
@@ -22,10 +22,10 @@ public final class StepFigures {
     }
 
     /**
-     * Figures by name, in the order of a line of metrics.
+     * Returns the metrics by name, in logging order.
      *
-     * @param objective of the run, or null for plain text
-     * @param sums over the step
+     * @param objective the run's objective, or null for pretraining
+     * @param sums the metric sums over the step
      */
     public static Map<String, Double> of(ObjectiveSpec objective, List<Double> sums) {
         Map<String, Double> figures = new LinkedHashMap<>();

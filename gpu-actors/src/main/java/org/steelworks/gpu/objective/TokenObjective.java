@@ -1,21 +1,21 @@
 package org.steelworks.gpu.objective;
 
 /**
- * A loss that is a function of what a model thinks of the tokens that are learnt. Its gradient is a weight for each of them, so the
- * network need not know which loss it is. A function of its arguments.
+ * A loss that is a function of the target tokens' log-probabilities and entropies. It returns its gradient with respect
+ * to them, so the network is independent of the loss. Implementations are pure.
  */
 public interface TokenObjective {
     /**
-     * What the model thinks at each position of a micro-batch, row after row.
+     * The model's scores at each position of a micro-batch, in row-major order.
      *
-     * @param rows sequences
-     * @param length positions of each
-     * @param learnt whether the position's target is learnt; where not, the other values mean nothing
-     * @param logProbs of the target
-     * @param entropies of the whole distribution; zeros unless {@link #wantsEntropy}
+     * @param rows the number of sequences
+     * @param length the sequence length
+     * @param learnt the loss mask. The other values are meaningless at positions where it is false.
+     * @param logProbs the log-probability of each target
+     * @param entropies the entropy of each distribution, or zeros unless {@link #wantsEntropy}
      */
     record Seen(int rows, int length, boolean[] learnt, float[] logProbs, float[] entropies) {
-        /** The sum of the log-probabilities that are learnt of one row, added in fp64. */
+        /** Sums one row's unmasked log-probabilities in fp64. */
         public double sum(int row) {
             double sum = 0;
             for (int i = row * length; i < (row + 1) * length; i++) {
@@ -24,7 +24,7 @@ public interface TokenObjective {
             return sum;
         }
 
-        /** How many tokens of one row are learnt. */
+        /** Counts one row's unmasked targets. */
         public int learnt(int row) {
             int count = 0;
             for (int i = row * length; i < (row + 1) * length; i++) {
@@ -35,18 +35,19 @@ public interface TokenObjective {
     }
 
     /**
-     * What follows.
+     * A loss and its gradients.
      *
-     * @param loss a sum, over {@code counted} of what the step's loss is a mean of
-     * @param tokens per position how fast the loss grows with the log-probability
-     * @param entropies per position how fast it grows with the entropy
-     * @param figures sums for people, in an order that the objective knows
+     * @param loss the summed loss
+     * @param counted the number of items in the sum, over which the step's loss is averaged
+     * @param tokens the gradient with respect to each log-probability
+     * @param entropies the gradient with respect to each entropy
+     * @param figures metric sums for reporting, in an order defined by the objective
      */
     record Weighed(double loss, long counted, float[] tokens, float[] entropies, double[] figures) {}
 
     Weighed weigh(Seen seen);
 
-    /** Whether the loss knows entropies, which cost time. */
+    /** Whether the loss uses entropies, which take extra time to compute. */
     default boolean wantsEntropy() {
         return false;
     }

@@ -11,8 +11,8 @@ import org.steelworks.gpu.tensor.DeviceTensor;
 import org.steelworks.gpu.tensor.TensorScope;
 
 /**
- * AdamW with decoupled weight decay, in place, one bucket at a time. Its bits depend on where memory is cut, so it is
- * called per bucket (and per {@link DecayPlan.Run}) and never on anything else. Device thread only.
+ * In-place AdamW with decoupled weight decay. The kernel's exact results depend on the tensor boundaries, so it always
+ * runs on one {@link DecayPlan.Run} of one bucket. Device thread only.
  */
 public final class AdamW {
     /**
@@ -26,11 +26,11 @@ public final class AdamW {
     public record BucketState(ByteBuffer weight, ByteBuffer gradient, ByteBuffer moment, ByteBuffer square) {}
 
     /**
-     * What a step does to every bucket.
+     * The parameters of one optimizer step.
      *
-     * @param learningRate of the step
-     * @param clipFactor multiplies the gradient in fp32 before the update
-     * @param appliedSteps updates made before this one: the exponent of the bias correction is one more
+     * @param learningRate the step's learning rate
+     * @param clipFactor scales the gradient in fp32 before the update
+     * @param appliedSteps the number of earlier updates. The bias correction uses this value plus one.
      */
     public record Step(double learningRate, float clipFactor, long appliedSteps) {}
 

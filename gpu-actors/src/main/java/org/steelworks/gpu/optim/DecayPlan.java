@@ -8,9 +8,9 @@ import org.steelworks.core.model.ParameterPiece;
 import org.steelworks.core.model.ParameterTable;
 
 /**
- * Which elements of which bucket decay. Parameters whose name matches a glob of {@code no_decay} do not; neighbours of
- * equal decay are one run, so that a bucket without exceptions is one call of the optimizer. Runs are cut at parameter
- * borders only: they depend on model and recipe alone, and so do the bits.
+ * Assigns weight decay to the elements of each bucket. Parameters that match a {@code no_decay} glob get none. Adjacent
+ * parameters with equal decay are merged into one run, so a uniform bucket takes one optimizer call. Runs split only at
+ * parameter boundaries, so they and the results depend only on the model and recipe.
  */
 public final class DecayPlan {
     /** Elements {@code [from, from + length)} of a bucket, with one weight decay. */

@@ -7,20 +7,20 @@ import org.steelworks.core.tensor.DType;
 import org.steelworks.gpu.kernel.KernelLibrary;
 import org.steelworks.gpu.tensor.DeviceTensor;
 
-/** Gives the optimizer a reduced bucket as fp32, in host memory. Device thread only. */
+/** Converts reduced buckets to fp32 in host memory for the optimizer. Device thread only. */
 public final class GradientWidening {
     private final KernelLibrary library;
     private final DType dtype;
     private final ByteBuffer memory;
 
-    /** @param dtype of reduced buckets */
+    /** @param dtype the element type of reduced buckets */
     public GradientWidening(KernelLibrary library, DType dtype) {
         this.library = library;
         this.dtype = dtype;
         this.memory = AlignedBuffers.allocate(DType.F32, dtype == DType.F32 ? 0 : BucketPlan.MAX_ELEMENTS);
     }
 
-    /** An fp32 bucket itself, or else an exact copy that is valid until the next call. */
+    /** Returns the bucket itself if it is fp32, or else an exact copy that is valid until the next call. */
     public ByteBuffer widen(ByteBuffer bucket) {
         if (dtype == DType.F32) {
             return bucket;

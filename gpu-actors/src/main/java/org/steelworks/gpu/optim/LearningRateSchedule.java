@@ -3,13 +3,21 @@ package org.steelworks.gpu.optim;
 import org.steelworks.core.spec.TrainSpec;
 
 /**
- * Learning rate over steps. Steps are counted in micro-steps, A per step, and a step uses the rate of its last one:
- * f(s A + A - 1), with a warm-up of W = warmup_steps A and an end M = decay_steps A. f(i) = lr i / W below W; from W to M a
- * decay from lr to min_lr over r = (i - W) / (M - W); min_lr beyond M. Shapes of the decay: cosine, half a period;
- * linear; constant, lr to the end; wsd, lr until {@value #STABLE_SHARE} of the way from W to M, then linear to min_lr.
+ * The learning rate schedule, defined over micro-steps. With A micro-steps per step, step s uses the rate of its last
+ * micro-step, s * A + A - 1.
+ *
+ * <p>The rate rises linearly from 0 to lr until W = warmup_steps * A, decays to min_lr until M = decay_steps * A, and
+ * then stays there. The decay has one of these shapes:
+ *
+ * <ul>
+ *   <li>cosine: half a period
+ *   <li>linear
+ *   <li>constant: stays at lr, even after M
+ *   <li>wsd: stays at lr for a fraction {@value #STABLE_SHARE} of the way from W to M, then falls linearly
+ * </ul>
  */
 public final class LearningRateSchedule {
-    /** Where wsd begins to fall. */
+    /** The fraction of the decay period after which wsd starts to fall. */
     public static final double STABLE_SHARE = 0.9;
 
     private final TrainSpec.Schedule schedule;
@@ -19,7 +27,7 @@ public final class LearningRateSchedule {
 
     /**
      * @param peak {@code optimizer.lr}
-     * @param runSteps steps of the whole run, where the schedule has no decay steps of its own
+     * @param runSteps the total number of steps, used if the schedule sets no decay steps
      */
     public LearningRateSchedule(TrainSpec.Schedule schedule, double peak, long runSteps) {
         long steps = schedule.decaySteps() == 0 ? runSteps : schedule.decaySteps();
@@ -45,7 +53,7 @@ public final class LearningRateSchedule {
         return at(step * schedule.microSteps() + schedule.microSteps() - 1);
     }
 
-    /** f(i). */
+    /** The rate at a micro-step. */
     double at(long microStep) {
         if (microStep < warmup) {
             return peak * microStep / warmup;

@@ -6,7 +6,7 @@ import org.steelworks.gpu.kernel.Kernel;
 import org.steelworks.gpu.kernel.KernelLibrary;
 import org.steelworks.gpu.tensor.DeviceTensor;
 
-/** Makes the weights that bf16-mixed computes with of the master weights, in host memory. Device thread only. */
+/** Converts fp32 master weights to bf16 compute weights in host memory. Device thread only. */
 public final class WeightNarrowing {
     private final KernelLibrary library;
     private final Kernel narrowInto;
@@ -17,10 +17,11 @@ public final class WeightNarrowing {
     }
 
     /**
-     * destination = range, rounded to nearest, ties to even. Both direct and little-endian, from position to limit.
+     * Converts with round-to-nearest-even. Both buffers must be direct and little-endian, and are used from position to
+     * limit.
      *
-     * @param destination bf16
-     * @param range fp32
+     * @param destination the bf16 output
+     * @param range the fp32 input
      */
     public void narrow(ByteBuffer destination, ByteBuffer range) {
         int elements = range.remaining() / Float.BYTES;

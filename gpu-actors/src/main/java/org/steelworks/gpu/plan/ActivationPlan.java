@@ -7,10 +7,11 @@ import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.TrainSpec;
 
 /**
- * Bytes of the tensors that exist at the same time while one micro-batch is computed, counted off the kernels' text: what
- * each layer keeps for its backward pass, and on top of all of it the larger of the head's and one layer's backward pass.
- * N tokens, D width, H heads, KV width of keys and values, I inner width of an mlp, E experts, W = E I, Q slots in all,
- * V vocabulary, C rows of a chunk of logits. Pure.
+ * Estimates the peak activation memory of one micro-batch, derived from the kernel sources. The peak is the saved
+ * activations of all layers plus the larger of the head's and one layer's temporaries. Pure.
+ *
+ * <p>In the formulas, d is the hidden size, w is the number of experts times the MLP's inner size, and q is the total
+ * number of slots.
  */
 final class ActivationPlan {
     private static final int FP32 = 4;
@@ -22,15 +23,15 @@ final class ActivationPlan {
     private final long tokens;
     private final int chunkRows;
     private final boolean widened;
-    /** Bytes of an element of the products' type. */
+    /** The element size of the matmul dtype in bytes. */
     private final int product;
 
     private final long d;
     private final long w;
 
     /**
-     * @param chunkRows rows of logits that exist at a time
-     * @param widened whether bf16 products are made in fp32, of copies
+     * @param chunkRows the number of logit rows materialized at a time
+     * @param widened whether bf16 matmuls run on fp32 copies
      */
     ActivationPlan(ModelSpec spec, TrainSpec train, PassShape shape, int chunkRows, boolean widened) {
         boolean mixed = train.precision() == TrainSpec.Precision.BF16_MIXED;
@@ -45,7 +46,7 @@ final class ActivationPlan {
         this.w = (long) spec.feedForward().experts() * spec.feedForward().innerSize();
     }
 
-    /** The largest sum of all. */
+    /** The peak in bytes. */
     long peak() {
         long inputs = tokens * d * FP32 * train.recomputeLayers();
         long kept = keptByLayer() * (spec.layers() - train.recomputeLayers());
@@ -54,7 +55,10 @@ final class ActivationPlan {
         return Math.max(inputs + kept + head(), lastLayer);
     }
 
-    /** Input, h1, qkv, attended values, log-sum-exp, two norms, and the feed-forward part. */
+    /**
+     * The bytes saved per layer: input, h1, qkv, attention output, log-sum-exp, two norms and the feed-forward
+     * activations.
+     */
     private long keptByLayer() {
         AttentionSpec heads = spec.attention();
         long attention = FP32 * (2 * d + heads.heads() + 2) + product * 2L * (heads.queryWidth() + heads.kvWidth());
@@ -81,14 +85,16 @@ final class ActivationPlan {
                 : tokens * (attention + FP32 * d + product * d) + graph();
     }
 
-    /** What autograd keeps of a mixture: the operands of its products and the results that its functions need. */
+    /**
+     * The bytes that autograd saves for a mixture: matmul operands and the intermediate results needed for backward.
+     */
     private long graph() {
         long narrowed = product == FP32 ? 0 : product * d * tokens;
         boolean senet = spec.feedForward().mlp() == MlpKind.SENET;
         return narrowed
                 + switch (spec.feedForward().kind()) {
-                    // both halves, silu, their product; of each expert the gate's input and silu, the result and,
-                    // mixed, all of it
+                    // gate and up projections, silu and their product, plus four hidden-size tensors per expert for its
+                    // SENet gate and output
                     case RAW -> tokens * product * (4 * w + 4 * d);
                     case SOFTMOE_V1 ->
                         tokens * product * (4 * w + 4 * d * spec.feedForward().experts());
@@ -96,7 +102,7 @@ final class ActivationPlan {
                 };
     }
 
-    /** Logits and their two distributions in fp32 and narrowed, and the experts on their slots. */
+    /** The bytes for the slot logits, their two softmaxes and the experts' activations on their slots. */
     private long slots(boolean senet) {
         long q = (long) spec.feedForward().experts() * spec.feedForward().slotsPerExpert();
         long perSlot = 4L * spec.feedForward().innerSize() + (senet ? 4 : 1) * d + 3 * d;
@@ -105,9 +111,9 @@ final class ActivationPlan {
     }
 
     /**
-     * In the dense part: gradient of both halves, opened halves, their product, the gradient of the product, each with its
-     * gates where there are some; the last sum of the gradient, y and its gradient. In attention: twelve tensors of the
-     * width. Autograd lets go of what it has used.
+     * The temporaries of one layer's backward pass: the larger of the feed-forward and attention parts. The dense
+     * feed-forward part holds the recomputed SwiGLU values, their gradients, any expert gates, the residual gradient,
+     * and y with its gradient. Attention holds twelve hidden-size tensors. Autograd frees its tensors as it goes.
      */
     private long layerBackward() {
         long gates = spec.feedForward().kind() == FeedForwardKind.SOFTMOE_V1 ? 2 * w : 0;
@@ -122,7 +128,10 @@ final class ActivationPlan {
                 + copies(3 * d * w);
     }
 
-    /** Input, its norm and its gradient; a chunk of logits, and its narrowed copies; the vocabulary's fp32 copy. */
+    /**
+     * The head's bytes: its input, norm and gradient, a chunk of logits with its copies, and any fp32 copy of the LM
+     * head.
+     */
     private long head() {
         long logits = (long) chunkRows * spec.vocabSize();
         return tokens * d * FP32 * 3

@@ -5,7 +5,7 @@ import org.steelworks.core.spec.TrainSpec;
 
 /** How libtorch keeps the KV caches of a model, and how much memory generation needs besides the weights. Pure. */
 public record DecodingPlan(ModelSpec model, TrainSpec.Device device, TrainSpec.Precision precision) {
-    /** Tokens of a prompt that a GPU reads in one pass. */
+    /** The number of prompt tokens that a GPU prefills in one pass. */
     public static final int GPU_CHUNK = 1024;
 
     /** Rows of logits that exist at a time while a GPU scores a prompt; see {@code head_alternatives}. */
@@ -19,7 +19,7 @@ public record DecodingPlan(ModelSpec model, TrainSpec.Device device, TrainSpec.P
         return device == TrainSpec.Device.CUDA && mixed() && model.attention().headSize() <= LARGEST_FLASH_HEAD;
     }
 
-    /** The keys and values of so many positions in all layers. */
+    /** The size of the keys and values for the given number of positions, over all layers. */
     public long cacheBytes(long positions) {
         return 2 * positions * model.layers() * model.attention().kvWidth() * (pooled() ? Short.BYTES : Float.BYTES);
     }
@@ -32,9 +32,9 @@ public record DecodingPlan(ModelSpec model, TrainSpec.Device device, TrainSpec.P
     /**
      * An upper estimate of the GPU memory that inference needs besides weights and caches.
      *
-     * @param rows of a decoding step
-     * @param context the most positions of one sequence
-     * @param caches the most bytes of all caches together, including the prefix cache
+     * @param rows the batch size of a decoding step
+     * @param context the maximum sequence length
+     * @param caches the maximum total size of the KV caches in bytes, including the prefix cache
      */
     public long workingBytes(int rows, int context, long caches) {
         int chunk = model.feedForward().mixesPositions() ? context : Math.min(GPU_CHUNK, context);

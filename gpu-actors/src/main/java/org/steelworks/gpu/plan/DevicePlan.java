@@ -5,25 +5,27 @@ import org.steelworks.core.spec.ObjectiveSpec;
 import org.steelworks.core.spec.TrainSpec;
 
 /**
- * Bytes that one worker needs on a device with memory of its own, by part; its libraries and what its allocator cannot fill come
- * on top.
+ * The device memory that one worker needs, in bytes. It excludes libraries and allocator fragmentation.
  *
- * @param weights what forward and backward read, and those that the run began with where each step compares with them
- * @param gradients the leaf in work, and the partial sums of the leaf tree unless they are on the host
- * @param activations of one micro-batch, at their peak, or keys and values of the answers that the model writes
- * @param sumsOnHost whether each leaf is copied to the host and added there; the bits are the same
+ * @param weights the compute weights, plus the reference or frozen base model if there is one
+ * @param gradients the current leaf, plus the partial sums of the leaf tree unless they are on the host
+ * @param activations the peak activations of one micro-batch or the KV caches of the rollouts, whichever is larger
+ * @param sumsOnHost whether each leaf is copied to the host and summed there. It does not affect the results.
  */
 public record DevicePlan(long weights, long gradients, long activations, boolean sumsOnHost) {
     private static final int FP32 = 4;
-    /** Partial sums stay on a device up to this share of its memory. The rest is for libraries, fragments and errors of the estimate. */
+    /**
+     * Partial sums stay on the device if the total fits this fraction of its memory. The rest covers libraries,
+     * fragmentation and estimation error.
+     */
     private static final double MAX_SHARE = 0.8;
 
     /**
-     * @param leaves that this worker computes in a step
-     * @param length positions of a sequence
-     * @param objective null for plain text
-     * @param headChunkRows rows of logits that exist at a time
-     * @param memory bytes that the device has for the run; 0 gives the least that a worker needs
+     * @param leaves the number of leaves that this worker computes per step
+     * @param length the sequence length
+     * @param objective null for pretraining
+     * @param headChunkRows the number of logit rows materialized at a time
+     * @param memory the device bytes available to the run, or 0 to get a worker's minimum need
      */
     public static DevicePlan of(
             ParameterTable table,
@@ -46,7 +48,6 @@ public record DevicePlan(long weights, long gradients, long activations, boolean
         return new DevicePlan(weights, onHost ? leaf : leaf + sums, activations, onHost);
     }
 
-    /** All parts. */
     public long total() {
         return weights + gradients + activations;
     }

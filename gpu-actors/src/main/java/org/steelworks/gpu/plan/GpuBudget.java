@@ -4,11 +4,11 @@ import java.util.Locale;
 import org.steelworks.core.spec.TrainSpec;
 
 /**
- * What one GPU offers. Settings are chosen to fit {@link #usableBytes}, but work is refused only beyond {@link #freeBytes}.
- * {@link TrainingFit} and {@link InferenceFit} give the needs. Pure.
+ * The capability and memory of one GPU. Settings are chosen to fit {@link #usableBytes}, but work is rejected only if
+ * it exceeds {@link #freeBytes}. {@link TrainingFit} and {@link InferenceFit} estimate the needs. Pure.
  *
- * @param capability 80 for 8.0
- * @param freeBytes what remains beside other programs and this process's CUDA context
+ * @param capability the compute capability, such as 80 for 8.0
+ * @param freeBytes the memory not used by other programs or this process's CUDA context
  */
 public record GpuBudget(int capability, long totalBytes, long freeBytes) {
     /** The capability of Ampere. */
@@ -24,7 +24,7 @@ public record GpuBudget(int capability, long totalBytes, long freeBytes) {
     /** The assumed size of a process's CUDA context. */
     private static final long MAX_CONTEXT = GIB / 2;
 
-    /** A GPU with bf16 and nothing on it, of which only the size is known. */
+    /** An idle GPU of the given size, assumed to support bf16. */
     public static GpuBudget ofSize(long bytes) {
         return new GpuBudget(FIRST_WITH_BF16, bytes, bytes);
     }
@@ -34,7 +34,7 @@ public record GpuBudget(int capability, long totalBytes, long freeBytes) {
         return new GpuBudget(capability, totalBytes, totalBytes);
     }
 
-    /** The share of each of so many processes that are yet to start, and will each create a CUDA context. */
+    /** The budget of each of {@code count} future processes, after subtracting its CUDA context. */
     public GpuBudget forWorkers(int count) {
         long context = Math.min(MAX_CONTEXT, totalBytes / RESERVE_DIVISOR);
         return new GpuBudget(capability, totalBytes, Math.max(0, freeBytes / count - context));
@@ -55,9 +55,9 @@ public record GpuBudget(int capability, long totalBytes, long freeBytes) {
     }
 
     /**
-     * The end of a sentence that begins with "X needs": both sizes, and what to do.
+     * Completes a message that starts with "X needs" with the required size, the available size and a remedy.
      *
-     * @param setting what makes the work fit the free memory; null if nothing does
+     * @param setting a setting change that makes the work fit, or null if there is none
      */
     String shortage(long needed, String setting) {
         String has = freeBytes < totalBytes ? size(freeBytes) + " free of " + size(totalBytes) : size(totalBytes);
@@ -69,7 +69,7 @@ public record GpuBudget(int capability, long totalBytes, long freeBytes) {
                 + (setting == null ? otherwise : setting);
     }
 
-    /** In GiB or MiB, for messages. */
+    /** Formats a size in GiB or MiB for messages. */
     public static String size(long bytes) {
         return bytes >= GIB
                 ? String.format(Locale.ROOT, "%.2f GiB", bytes / (double) GIB)

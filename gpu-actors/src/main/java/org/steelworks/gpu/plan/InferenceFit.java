@@ -12,8 +12,8 @@ public final class InferenceFit {
     private final int rows;
 
     /**
-     * @param model an adapter takes no memory, because it is merged into its base
-     * @param rows of a decoding step
+     * @param model the model. An adapter takes no memory, because it is merged into its base.
+     * @param rows the batch size of a decoding step
      */
     public InferenceFit(ModelSpec model, TrainSpec.Precision precision, int rows) {
         this.decoding = new DecodingPlan(model.base(), TrainSpec.Device.CUDA, precision);
@@ -26,16 +26,16 @@ public final class InferenceFit {
         return PassShape.computeWeights(ParameterTable.of(model.base()), precision);
     }
 
-    /** The estimated peak with KV caches of so many bytes in all. */
+    /** The estimated peak memory with {@code caches} bytes of KV caches. */
     public long bytes(long caches) {
         int context = (int) Math.min(decoding.model().maxPositions(), caches / decoding.cacheBytes(1));
         return weights + caches + decoding.workingBytes(rows, context, caches);
     }
 
-    /** The most bytes of KV caches, including the prefix cache, with which the model fits {@code memory}. */
+    /** The maximum total KV cache size, including the prefix cache, with which the model fits {@code memory}. */
     public long cacheRoom(long memory) {
         long low = 0;
-        // the bound keeps the sums from overflowing where memory has no limit
+        // the cap prevents overflow if the memory is unlimited
         long high = Math.min(memory, Long.MAX_VALUE / 4) - weights;
         while (low < high) {
             long middle = high - (high - low) / 2;
@@ -48,7 +48,10 @@ public final class InferenceFit {
         return low;
     }
 
-    /** Both sizes and what to change, if the model with one sequence of this length does not fit. It begins with "needs". */
+    /**
+     * Returns a message with the sizes and a remedy if the model and one sequence of this length do not fit. It starts
+     * with "needs".
+     */
     public Optional<String> refusal(GpuBudget gpu, int positions) {
         long needed = withSequence(positions);
         return needed <= gpu.freeBytes()
@@ -56,7 +59,10 @@ public final class InferenceFit {
                 : Optional.of("needs " + gpu.shortage(needed, remedy(gpu, positions)));
     }
 
-    /** The same for a sequence of a loaded model. Only exact sizes decide, so nothing that could fit is refused. */
+    /**
+     * Like {@link #refusal}, for a loaded model. It uses only exact sizes, so it never rejects a sequence that could
+     * fit.
+     */
     public Optional<String> sequenceRefusal(GpuBudget gpu, int positions) {
         if (weights + decoding.cacheBytes(positions) <= gpu.freeBytes()) {
             return Optional.empty();

@@ -9,23 +9,23 @@ import org.steelworks.core.spec.ObjectiveSpec;
 import org.steelworks.core.spec.TrainSpec;
 
 /**
- * Bytes that one worker's process needs, by part. Weights, moments and gradients are exact; activations are counted off the
- * kernels, see {@link ActivationPlan}; the process and what its allocator cannot fill are measured.
+ * The host memory that one worker process needs, in bytes. Weights, moments and gradients are exact. Activations are
+ * estimated by {@link ActivationPlan}. Process overhead and fragmentation are based on measurements.
  *
- * @param masterWeights fp32 weights of the buckets it holds
- * @param computeWeights what forward and backward read and what is not a master already
- * @param gradients the leaf in work and the partial sums of the leaf tree (where those are on a device, the roots alone), and the
- *     reduced buckets that other members read
- * @param inbox what it reads of other members' gradients: roots of buckets it is primary of, and reduced buckets of the others. Between
- *     workers of one machine that is their memory, mapped: it counts as resident for both, and exists once
- * @param reference weights that the run began with, where each step compares with them or they are LoRA's frozen base;
- *     0 where they are on a device
- * @param moments AdamW's two, of the buckets it holds
- * @param snapshots buckets that are copied while a checkpoint is written and training goes on
- * @param activations of one micro-batch, at their peak, or the keys and values of the answers that the model writes before, whichever
- *     take more; 0 where they are on a device
- * @param fragments what lies unused between the tensors, because none fits
- * @param process Java, libtorch and their code
+ * @param masterWeights the fp32 weights of the buckets that the worker holds
+ * @param computeWeights the weights used by forward and backward, excluding those that are also master weights
+ * @param gradients the current leaf, the partial sums of the leaf tree (only the roots if a device holds the sums), and
+ *     the reduced buckets that other members read
+ * @param inbox the gradients received from other members: roots for the buckets that this worker is primary of, and
+ *     reduced gradients for the others. Within a machine this is shared memory, which counts as resident in both
+ *     processes but exists once.
+ * @param reference the reference model or LoRA's frozen base, or 0 if it is on a device
+ * @param moments both AdamW moments of the held buckets
+ * @param snapshots the bucket copies that let training continue while a checkpoint is written
+ * @param activations the peak activations of one micro-batch or the KV caches of the rollouts, whichever is larger. 0
+ *     if they are on a device.
+ * @param fragments the memory lost to allocator fragmentation
+ * @param process the JVM, libtorch and their code
  */
 public record MemoryPlan(
         long masterWeights,
@@ -41,22 +41,22 @@ public record MemoryPlan(
     /** Resident memory of a worker whose model has a thousand parameters. */
     static final long PROCESS = 270L << 20;
     /**
-     * Share of the activations that the allocator keeps without use, once it has seen all sizes: chunks of many sizes come and
-     * go, and a hole is rarely of the size of what comes next.
+     * Steady-state fragmentation as a fraction of the activations. Tensors have many sizes, so a freed block rarely
+     * fits the next one.
      */
     static final double FRAGMENTS = 0.5;
-    /** Part of the buckets that snapshots may copy, as {@code RunDevice} has it. */
+    /** The fraction of buckets that a snapshot may copy. It matches {@code RunDevice}. */
     private static final double SNAPSHOT_POOL = 0.05;
 
     private static final int FP32 = 4;
 
     /**
-     * @param workers that share the leaves
-     * @param replicas holders of each bucket, at most {@code workers}
-     * @param length positions of a sequence
-     * @param objective null for plain text
-     * @param headChunkRows rows of logits that exist at a time
-     * @param widened whether bf16 products are made in fp32, of copies
+     * @param workers the number of workers
+     * @param replicas the number of holders per bucket, at most {@code workers}
+     * @param length the sequence length
+     * @param objective null for pretraining
+     * @param headChunkRows the number of logit rows materialized at a time
+     * @param widened whether bf16 matmuls run on fp32 copies
      */
     public static MemoryPlan of(
             ParameterTable table,
@@ -76,7 +76,7 @@ public record MemoryPlan(
         PassShape shape = PassShape.of(table.spec(), train, objective, length);
         boolean mixed = train.precision() == TrainSpec.Precision.BF16_MIXED;
         long leaves = (train.leaves() + (long) workers - 1) / workers;
-        // In fp32 a bucket's master weights are its compute weights: those that are not held are apart.
+        // In fp32 the master weights serve as compute weights, so only the buckets that are not held need extra memory.
         long apart = mixed ? PassShape.computeWeights(table, train.precision()) : (elements - held) * FP32;
         // two or more workers read a bucket's new weights from a copy in shared memory
         apart += workers - replicas > 1 ? PassShape.computeWeights(table, train.precision()) / workers : 0;
@@ -113,7 +113,7 @@ public record MemoryPlan(
                 PROCESS);
     }
 
-    /** This plan of a GPU's worker, with {@linkplain DevicePlan#sumsOnHost() the partial sums on the host}. */
+    /** Adjusts a GPU worker's plan for {@linkplain DevicePlan#sumsOnHost() partial sums on the host}. */
     public MemoryPlan withSumsOnHost(ParameterTable table, TrainSpec train, int workers) {
         long roots = table.elements() * train.reduceDtype().dtype().bytes() * mostRoots(train.leaves(), workers);
         return new MemoryPlan(
@@ -145,7 +145,7 @@ public record MemoryPlan(
         return (table.elements() * most + staging) * train.reduceDtype().dtype().bytes();
     }
 
-    /** Subtree roots of the member that has the most of them. */
+    /** The maximum number of subtree roots of any member. */
     static int mostRoots(int leaves, int workers) {
         LeafTree tree = new LeafTree(leaves);
         return RankPlan.of(leaves, Math.min(workers, leaves)).ranges().stream()
@@ -160,7 +160,6 @@ public record MemoryPlan(
         return (long) Math.max(1, (int) (buckets * SNAPSHOT_POOL)) * bucket * 3 * FP32;
     }
 
-    /** All parts. */
     public long total() {
         return masterWeights
                 + computeWeights
@@ -175,8 +174,8 @@ public record MemoryPlan(
     }
 
     /**
-     * Partial sums that wait at the same time while {@code leaves} leaves are added in order: one per level of the tree
-     * below the root.
+     * The maximum number of live partial sums when {@code leaves} leaves are added in order: one per tree level below
+     * the root.
      */
     static int partialSums(long leaves) {
         return leaves < 2 ? 0 : 64 - Long.numberOfLeadingZeros(leaves - 1);

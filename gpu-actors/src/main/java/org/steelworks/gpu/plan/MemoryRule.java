@@ -8,8 +8,8 @@ import org.steelworks.core.spec.ObjectiveSpec;
 import org.steelworks.core.spec.TrainSpec;
 
 /**
- * Whether a machine can have a worker of a run at all. Counts what is needed in the best case, shared with as many workers as the
- * run has leaves: a machine that is refused would see its worker killed each time that it enters.
+ * Checks whether a machine has enough memory for any worker of a run. It assumes the best case, with up to one worker
+ * per leaf. On a rejected machine, the worker would be killed every time it joined.
  */
 public final class MemoryRule {
     private static final double GIB = 1L << 30;
@@ -17,12 +17,12 @@ public final class MemoryRule {
     private MemoryRule() {}
 
     /**
-     * Why it cannot, in a sentence with what to do; empty where it can.
+     * Returns the reason and remedy if the machine has too little memory, otherwise {@link Reason#NONE}.
      *
-     * @param length positions of a sequence
-     * @param objective null for plain text
-     * @param headChunkRows rows of logits that exist at a time
-     * @param memory of the machine, bytes
+     * @param length the sequence length
+     * @param objective null for pretraining
+     * @param headChunkRows the number of logit rows materialized at a time
+     * @param memory the machine's memory in bytes
      */
     public static Reason refusal(
             ParameterTable table,
@@ -41,7 +41,7 @@ public final class MemoryRule {
         return String.format(Locale.ROOT, "%.1f", bytes / GIB);
     }
 
-    /** Without what may lie in the memory of another worker, and what an allocator may do without. */
+    /** Excludes the inbox, which may be another worker's memory, and fragmentation, which may not occur. */
     private static long needed(MemoryPlan plan) {
         return plan.total() - plan.inbox() - plan.fragments();
     }

@@ -1,17 +1,17 @@
 package org.steelworks.gpu.plan;
 
 /**
- * What the traffic between machines adds to a step. Pure.
+ * Estimates the time that traffic between machines adds to a step. Pure.
  *
- * @param linkBytesPerSecond of a machine, in each direction
- * @param cpuSecondsPerByte for sending a byte and receiving one
- * @param threads of a machine that move bytes
+ * @param linkBytesPerSecond a machine's bandwidth in each direction
+ * @param cpuSecondsPerByte the CPU time to send one byte and receive one byte
+ * @param threads the number of transfer threads per machine
  */
 public record NetworkPlan(double linkBytesPerSecond, double cpuSecondsPerByte, int threads) {
     /** An Ethernet frame of 1,514 bytes carries 1,448 bytes of a TCP stream. */
     private static final double PAYLOAD = 1448.0 / 1514;
 
-    /** Share of the last micro-batch during which gradients already travel: about half of its backward pass. */
+    /** The fraction of the last micro-batch that overlaps with gradient transfers: about half of its backward pass. */
     private static final double OVERLAP = 1.0 / 3;
 
     /**
@@ -31,12 +31,12 @@ public record NetworkPlan(double linkBytesPerSecond, double cpuSecondsPerByte, i
     }
 
     /**
-     * Seconds that the transfers add to a step. They delay it, and they take CPU time from it.
+     * The seconds that transfers add to a step, through waiting and through CPU contention.
      *
-     * @param stepSeconds without transfers
-     * @param microBatches of the busiest worker in a step
-     * @param busyCores that a machine's workers use meanwhile
-     * @param cores of a machine; a fraction if machines share a host
+     * @param stepSeconds the step time without transfers
+     * @param microBatches the busiest worker's micro-batches per step
+     * @param busyCores the cores used by a machine's workers
+     * @param cores the cores of a machine, which may be fractional if machines share a host
      */
     public double added(TrafficPlan traffic, double stepSeconds, long microBatches, double busyCores, double cores) {
         double seconds = seconds(traffic);

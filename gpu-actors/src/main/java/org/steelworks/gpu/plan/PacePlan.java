@@ -7,14 +7,14 @@ import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.core.tensor.DType;
 
 /**
- * How fast a run will be, carried over from steps of small models of the same shape that were measured. A step is taken to be
- * the leaves of the busiest worker, whose time grows with layers and vocabulary, and an update, whose time grows with
- * parameters. What members wait for each other is not in it, but see {@link #waiting}.
+ * Estimates a run's speed by extrapolating from measured steps of scaled-down models. A step consists of the busiest
+ * worker's leaves, which scale with layers and vocabulary, and an update, which scales with parameters. Use
+ * {@link #waiting} to add communication time.
  *
- * @param stepSeconds of a step
- * @param tokensPerSecond of all workers together
- * @param validationSeconds of all validations of the run
- * @param totalSeconds of the run's steps and validations
+ * @param stepSeconds the duration of a step
+ * @param tokensPerSecond the throughput of all workers together
+ * @param validationSeconds the duration of all validations
+ * @param totalSeconds the duration of all steps and validations
  */
 public record PacePlan(double stepSeconds, double tokensPerSecond, double validationSeconds, double totalSeconds) {
     /** Share of a training pass that is its forward pass. */
@@ -24,12 +24,12 @@ public record PacePlan(double stepSeconds, double tokensPerSecond, double valida
     private static final double PCIE_BYTES_PER_SECOND = 25e9;
 
     /**
-     * The small models: each is the run's model with that many layers and that vocabulary.
+     * The dimensions of the measurements, which use the run's model with fewer layers and a different vocabulary.
      *
-     * @param sequences of a leaf, in one micro-batch
-     * @param length of a sequence
-     * @param smallVocab of the three below that do not say otherwise
-     * @param largeVocab of the one with more
+     * @param sequences the sequences per leaf, in one micro-batch
+     * @param length the sequence length
+     * @param smallVocab the vocabulary size of three of the four measurements
+     * @param largeVocab the vocabulary size of the fourth
      */
     public record Shape(int sequences, int length, int smallVocab, int largeVocab) {
         private static final int LONGEST = 512;
@@ -37,8 +37,8 @@ public record PacePlan(double stepSeconds, double tokensPerSecond, double valida
         private static final int LARGEST_VOCAB = 8192;
 
         /**
-         * Small enough to be measured in seconds, large enough that the products are like the run's. A GPU gets the real
-         * micro-batch and head, because smaller ones would measure only the launching of kernels.
+         * Chooses a shape that is measurable in seconds but has matmuls like the run's. A GPU gets the real micro-batch
+         * and head, because smaller ones would measure only kernel launch overhead.
          */
         public static Shape of(TrainSpec train, ModelSpec model, int length) {
             if (train.device() == TrainSpec.Device.CUDA) {
@@ -55,20 +55,20 @@ public record PacePlan(double stepSeconds, double tokensPerSecond, double valida
     }
 
     /**
-     * Seconds of a step.
+     * The measured step times in seconds.
      *
-     * @param one with one layer, the small vocabulary and one leaf
-     * @param twoLayers instead of one
-     * @param largeVocab instead of the small one
-     * @param twoLeaves instead of one
+     * @param one the baseline: one layer, the small vocabulary and one leaf
+     * @param twoLayers the baseline with two layers
+     * @param largeVocab the baseline with the large vocabulary
+     * @param twoLeaves the baseline with two leaves
      */
     public record Times(double one, double twoLayers, double largeVocab, double twoLeaves) {}
 
     /**
-     * One validation.
+     * The size of one validation.
      *
-     * @param batches micro-batches; 0 where there are no validation sets
-     * @param length of their rows
+     * @param batches the number of micro-batches, or 0 without validation sets
+     * @param length their sequence length
      */
     public record Validation(int batches, int length) {}
 
@@ -83,9 +83,9 @@ public record PacePlan(double stepSeconds, double tokensPerSecond, double valida
     }
 
     /**
-     * @param workers that share the leaves
-     * @param replicas holders of each bucket
-     * @param share of a core that each of a worker's threads has, at most 1
+     * @param workers the number of workers
+     * @param replicas the number of holders per bucket
+     * @param share the fraction of a core available to each worker thread, at most 1
      */
     public static PacePlan of(
             ModelSpec model,
@@ -118,7 +118,7 @@ public record PacePlan(double stepSeconds, double tokensPerSecond, double valida
         double microBatch = forward + again;
         long leaves = (train.leaves() + (long) workers - 1) / workers;
         double held = (1.0 + replicas) / (2.0 * workers);
-        // what a worker does not update, it still copies to and from its GPU
+        // a worker also copies the buckets that it does not update to and from its GPU
         int bytes = DType.BF16.bytes() + train.reduceDtype().dtype().bytes();
         double copied = train.device() == TrainSpec.Device.CUDA ? (1 - held) * bytes / PCIE_BYTES_PER_SECOND : 0;
         double update = (parameter * held + copied) * parameters(model, model.layers(), model.vocabSize());
@@ -130,14 +130,14 @@ public record PacePlan(double stepSeconds, double tokensPerSecond, double valida
         return new PacePlan(step, perStep / step, validation, train.steps() * step + validation);
     }
 
-    /** The same with steps that each wait so long for a network. */
+    /** Returns a plan in which each step waits the given time for the network. */
     public PacePlan waiting(double seconds, long steps) {
         double step = stepSeconds + seconds;
         return new PacePlan(
                 step, tokensPerSecond * stepSeconds / step, validationSeconds, totalSeconds + steps * seconds);
     }
 
-    /** The same with steps that ask another model, too, which is one more forward pass. */
+    /** Returns a plan in which each step adds a forward pass of a reference model. */
     public PacePlan comparing(long steps) {
         return waiting(stepSeconds * FORWARD, steps);
     }
@@ -146,7 +146,7 @@ public record PacePlan(double stepSeconds, double tokensPerSecond, double valida
         return Math.max(0, seconds - update);
     }
 
-    /** Before the first step, every so often, and after the last. */
+    /** Counts the validations: one before the first step, one per interval and one after the last step. */
     private static long validations(TrainSpec train) {
         long every = train.validateEvery();
         if (every == 0) {
@@ -155,7 +155,7 @@ public record PacePlan(double stepSeconds, double tokensPerSecond, double valida
         return 1 + train.steps() / every + (train.steps() % every == 0 ? 0 : 1);
     }
 
-    /** Of one token of a layer's part, up to a factor that does not depend on the length. */
+    /** A layer's FLOPs per token, up to a factor that does not depend on the length. */
     private static double flops(ModelSpec model, int length) {
         double withLayer = FlopCount.ofSequence(model.withSize(2, 1), length);
         return (withLayer - FlopCount.ofSequence(model.withSize(1, 1), length)) / length;

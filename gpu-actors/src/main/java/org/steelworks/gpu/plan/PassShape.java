@@ -9,23 +9,23 @@ import org.steelworks.core.spec.RunKind;
 import org.steelworks.core.spec.TrainSpec;
 
 /**
- * What the memory of one pass through the model depends on besides the model: the longest rows that may come. Pure.
+ * The worst-case dimensions of one pass, which determine its memory together with the model. Pure.
  *
- * @param rows computed at once
- * @param length positions of each
- * @param tokens that the layers compute; fewer than the rows have where these share a prompt
- * @param logits tokens that the head computes
- * @param entropies whether the loss knows them, which takes a second chunk as large as the logits
- * @param compares whether each worker has the weights that the run began with, too
- * @param generated answers that are generated in one batch, 0 where the model generates none
+ * @param rows the number of rows computed at once
+ * @param length the length of each row
+ * @param tokens the tokens computed by the layers, which are fewer than rows x length if prompts are shared
+ * @param logits the tokens computed by the head
+ * @param entropies whether the loss uses entropies, which need a second logit-sized chunk
+ * @param compares whether each worker also holds the initial weights as a reference model
+ * @param generated the number of answers generated in one batch, or 0 without rollouts
  */
 record PassShape(int rows, int length, long tokens, long logits, boolean entropies, boolean compares, long generated) {
     private static final int FP32 = 4;
     private static final int BF16 = 2;
 
     /**
-     * @param objective null for plain text
-     * @param length positions of a sequence
+     * @param objective null for pretraining
+     * @param length the sequence length
      */
     static PassShape of(ModelSpec model, TrainSpec train, ObjectiveSpec objective, int length) {
         boolean compares = objective != null && objective.needsStart();
@@ -44,12 +44,12 @@ record PassShape(int rows, int length, long tokens, long logits, boolean entropi
         return new PassShape(rows, length, (long) rows * length, (long) rows * length, false, compares, 0);
     }
 
-    /** Bytes of the weights that the run began with, as a pass reads them: the reference, or LoRA's frozen base. */
+    /** The bytes of the reference model or LoRA's frozen base, in the compute dtype. */
     long reference(ParameterTable table, TrainSpec train) {
         return compares || table.spec().hasLora() ? computeWeights(table.base(), train.precision()) : 0;
     }
 
-    /** Bytes of all weights as a pass reads them. */
+    /** The bytes of all weights in the compute dtype. */
     static long computeWeights(ParameterTable table, TrainSpec.Precision precision) {
         int matmul = precision == TrainSpec.Precision.BF16_MIXED ? BF16 : FP32;
         long bytes = 0;

@@ -20,12 +20,12 @@ import org.steelworks.core.model.VectorKind;
 import org.steelworks.core.spec.TrainSpec;
 
 /**
- * What a step sends between machines, found by the rules by which members send: bytes of the busiest machine. First the gradients go
- * to the primaries; then the reduced ones go to other holders, and new weights to machines without any.
+ * The bytes that one step sends between machines, computed from the actual exchange plan. First, gradients go to the
+ * primaries. Then reduced gradients go to the other holders, and new weights go to machines without a holder.
  *
- * @param gradients most bytes that a machine sends, or receives, of the first kind
- * @param results the same of the second kind
- * @param all bytes that cross the network
+ * @param gradients the maximum bytes that any machine sends or receives in the first phase
+ * @param results the same for the second phase
+ * @param all the total bytes that cross the network
  */
 public record TrafficPlan(long gradients, long results, long all) {
     private static final int FP32 = 4;

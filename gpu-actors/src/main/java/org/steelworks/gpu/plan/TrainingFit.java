@@ -9,18 +9,18 @@ import org.steelworks.core.spec.RunKind;
 import org.steelworks.core.spec.TrainSpec;
 
 /**
- * Whether a worker of a run fits a GPU, and which settings would make it fit. Pure.
+ * Checks whether a run's worker fits a GPU, and finds settings that would make it fit. Pure.
  *
- * @param length positions of the longest sequence
- * @param objective null for plain text
- * @param headChunkRows rows of logits that exist at a time
+ * @param length the maximum sequence length
+ * @param objective null for pretraining
+ * @param headChunkRows the number of logit rows materialized at a time
  */
 public record TrainingFit(
         ParameterTable table, TrainSpec train, int length, ObjectiveSpec objective, int headChunkRows) {
-    /** The activations are an estimate, which is trusted to within this share. */
+    /** The assumed maximum relative error of the activation estimate. */
     private static final double ERROR = 0.25;
 
-    /** The estimated peak. Partial sums do not count, because they move to the host where there is no room. */
+    /** The estimated peak. It excludes partial sums, which move to the host if they do not fit. */
     public long bytes() {
         return plan(length, headChunkRows).total();
     }
@@ -36,7 +36,7 @@ public record TrainingFit(
         return plan.total() + (long) (ERROR * plan.activations());
     }
 
-    /** Both sizes and what to change, if the estimate exceeds the free memory. */
+    /** Returns a message with the sizes and a remedy if the estimate exceeds the free memory. */
     public Optional<String> shortage(GpuBudget gpu) {
         return bytes() <= gpu.freeBytes()
                 ? Optional.empty()
@@ -55,7 +55,10 @@ public record TrainingFit(
         return least > gpu.freeBytes() ? shortage(gpu) : Optional.empty();
     }
 
-    /** Generated answers may end at once, and the two rows of a pair may share nearly all tokens. */
+    /**
+     * The fraction of the activations that is certainly needed. GRPO answers may end at once, and the rows of a DPO
+     * pair may share nearly all tokens.
+     */
     private double certainShare() {
         if (objective == null) {
             return 1;
@@ -86,7 +89,9 @@ public record TrainingFit(
         return smallerWork(gpu, train.withPass(narrowest, 1, table.spec().layers()));
     }
 
-    /** What helps where the leanest pass is still too large; null if nothing does. */
+    /**
+     * Suggests a smaller workload if even the most memory-saving settings do not fit. Returns null if nothing helps.
+     */
     private String smallerWork(GpuBudget gpu, TrainSpec leanest) {
         List<String> changes = changes(leanest);
         String also = changes.isEmpty() ? "" : ", and set " + String.join(", ", changes);

@@ -20,12 +20,13 @@ import org.steelworks.core.tensor.AlignedBuffers;
 import org.steelworks.core.tensor.DType;
 
 /**
- * Finishes the leaf tree of a bucket from all members' subtree roots and divides once by the number of leaves. A bucket is
- * taken part by part, and all that is done with a part is done while the caches hold it. Roots are only read, but the first own
- * one, where the result takes its memory. One caller at a time, which the other threads help.
+ * Completes a bucket's leaf tree from all members' subtree roots and divides once by the number of leaves. It processes
+ * a bucket in cache-sized parts. Roots are not modified, except that the result may overwrite this member's first root.
+ *
+ * <p>Only one thread may call it at a time. It parallelizes the work internally.
  */
 public final class BucketReducer implements AutoCloseable {
-    /** What the members need to know of a reduced bucket. */
+    /** The sum of squares and the digest of a reduced bucket. */
     public record Reduced(double square, Digest128 digest) {}
 
     private final LeafTree tree;
@@ -34,12 +35,12 @@ public final class BucketReducer implements AutoCloseable {
     private final SumArithmetic mean;
     private final int partBytes;
     private final ReduceThreads crew;
-    /** Memory for the sum of a part; what a thread needs at a time stays in its second cache. */
+    /** Per-thread scratch buffers for partial sums. A thread's working set fits its L2 cache. */
     private final ThreadLocal<Deque<ByteBuffer>> spareSums = ThreadLocal.withInitial(ArrayDeque::new);
 
     /**
-     * @param reduced where the results go
-     * @param threads that share a bucket, with the device thread; the bits do not depend on it
+     * @param reduced the destination of the results
+     * @param threads the number of threads per bucket, including the caller. It does not affect the results.
      */
     public BucketReducer(LeafTree tree, RootMemory roots, ReducedMemory reduced, int threads) {
         this.tree = tree;
@@ -51,19 +52,21 @@ public final class BucketReducer implements AutoCloseable {
     }
 
     /**
-     * @param gathered roots that cover all leaves
-     * @param me this member, whose roots are its own
-     * @return of the bucket that is in {@link ReducedMemory} now; empty if the root of another member was gone before it
-     *     was added: then the bucket's own roots may be spoilt
+     * Reduces a bucket into {@link ReducedMemory}.
+     *
+     * @param gathered roots that together cover all leaves
+     * @param me this member's index
+     * @return empty if another member's root became invalid before it was added. This member's roots of the bucket may
+     *     then be corrupted.
      */
     public Optional<Reduced> reduce(int bucket, List<ExchangePlan.Root> gathered, int me) {
         return reading(bucket, gathered, me, values -> reduce(values, reduced.reducing(bucket)));
     }
 
     /**
-     * Adds up roots of this machine's members into one that {@link RootMemory#leaving} has then.
+     * Sums roots of this machine's members. The result is available from {@link RootMemory#leaving}.
      *
-     * @return false if the root of another member was gone before it was added
+     * @return false if another member's root became invalid before it was added
      */
     public boolean sum(int bucket, ExchangePlan.Sum sum, int me) {
         return reading(bucket, sum.parts(), me, values -> {
@@ -127,7 +130,7 @@ public final class BucketReducer implements AutoCloseable {
         });
     }
 
-    /** @param end makes the last addition: of what both sides of {@code node} come to */
+    /** @param end performs the last addition, of the sums of the two children of {@code node} */
     private <T> T addPart(
             LeafTree.Node node,
             Map<LeafTree.Node, ByteBuffer> values,
@@ -154,11 +157,11 @@ public final class BucketReducer implements AutoCloseable {
         crew.close();
     }
 
-    /** Makes all additions of a part but the last, which is made together with the division. */
+    /** Performs all additions of a part except the last, which is fused with the division. */
     private final class Additions {
-        /** Memory for sums that is not in use. */
+        /** Free scratch buffers. */
         private final Deque<ByteBuffer> spare;
-        /** Memory of sums that are still needed, by identity. */
+        /** Maps each live sum to its scratch buffer, by identity. */
         private final Map<ByteBuffer, ByteBuffer> sums = new IdentityHashMap<>();
 
         private int left;

@@ -9,26 +9,33 @@ import org.agrona.BufferUtil;
 import org.agrona.UnsafeApi;
 
 /**
- * Adds gradients, divides their sum by the number of leaves and adds up its squares: in one pass over memory, where operators of a
- * tensor library take one for each addition, division, conversion and product. Ranges are direct fp32, little-endian, from position
- * to limit, and elements get the results of IEEE 754's single operations. Squares are fp64, because their sum over a large model
- * loses digits in fp32: four sums, of the elements whose index modulo four is the same, are added pairwise at the end of a part. So
- * the bits depend on neither threads nor the width of a processor's vectors. Any thread.
+ * Adds gradients, divides by the number of leaves and sums the squares in one fused pass over memory. Tensor operators
+ * would need one pass for each operation. Buffers are direct, little-endian fp32, used from position to limit. Each
+ * element gets the exact IEEE 754 result.
+ *
+ * <p>Squares are summed in fp64, because fp32 would lose precision for a large model. There are four accumulators,
+ * chosen by index modulo four and combined pairwise at the end of each part. The results therefore depend on neither
+ * the thread count nor the CPU's vector width. Thread-safe.
  */
 public final class GradientMean implements SumArithmetic {
-    /** Elements of which squares are added at once. Those of a sum, its two sides and the result fit the second cache. */
+    /**
+     * The number of elements whose squares are summed together. The operands and result of one part fit the L2 cache.
+     */
     public static final int PART = 65_536;
 
-    /** No range at all. */
+    /** An empty buffer, which means no addend. */
     public static final ByteBuffer NOTHING = ByteBuffer.allocateDirect(0);
 
     private static final int LANES = 4;
-    /** Names how squares are added; to be changed with it, as members of a run must do it alike. */
+    /**
+     * Identifies the summation order of squares in the fingerprint. Update it if the order changes, since all members
+     * must agree.
+     */
     public static final String SQUARES = LANES + " sums of fp64 in parts of " + PART;
 
     /**
-     * Whether the processor multiplies and adds in one instruction; what the JVM does without one is thousands of times slower. The
-     * bits are the same, because the square of an fp32 number is exact in fp64.
+     * Whether the CPU has FMA. The JVM's emulation is thousands of times slower. Both paths give the same bits, because
+     * the square of an fp32 number is exact in fp64.
      */
     private static final boolean FUSED =
             Boolean.parseBoolean(ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class)
@@ -36,7 +43,9 @@ public final class GradientMean implements SumArithmetic {
                     .getValue());
 
     private final float divisor;
-    /** The reciprocal where it is exact, which gives the quotient's bits sooner; else 0. */
+    /**
+     * The reciprocal of the divisor if it is exact, otherwise 0. Multiplying by it is faster and gives the same bits.
+     */
     private final float factor;
 
     /** @param divisor number of leaves */
@@ -64,13 +73,13 @@ public final class GradientMean implements SumArithmetic {
     }
 
     /**
-     * destination = (x + addend) / divisor, element by element: the bits of {@link #add} and a division. The destination may be one
-     * of the ranges; of the others nothing is written.
+     * Computes destination = (x + addend) / divisor elementwise, with the same bits as {@link #add} followed by a
+     * division. The destination may alias an operand.
      *
-     * @param addend may be empty: nothing is added then
-     * @param squares of what is in front of these ranges. They are added part by part: as long as each range but the last is a
-     *     multiple of {@link #PART} long, it makes no difference where a bucket is cut
-     * @return {@code squares} and those of the destination; not finite exactly where an element is not
+     * @param addend the second operand, or an empty buffer for none
+     * @param squares the sum of squares of the preceding ranges. Splitting a bucket does not change the result if every
+     *     range except the last is a multiple of {@link #PART} long.
+     * @return {@code squares} plus the destination's sum of squares, which is non-finite if and only if an element is
      */
     @Override
     public double into(ByteBuffer destination, ByteBuffer x, ByteBuffer addend, double squares) {
@@ -94,7 +103,7 @@ public final class GradientMean implements SumArithmetic {
         return sum;
     }
 
-    /** Memory is given back when nobody refers to its buffer any more, and addresses do not. */
+    /** Keeps the buffers reachable, since raw addresses do not prevent their memory from being freed. */
     @SuppressWarnings("ReachabilityFenceUsage")
     private static void keep(ByteBuffer destination, ByteBuffer x, ByteBuffer addend) {
         Reference.reachabilityFence(destination);
@@ -108,7 +117,7 @@ public final class GradientMean implements SumArithmetic {
         }
     }
 
-    /** Of the first byte; valid as long as the buffer is reachable. */
+    /** The address of the buffer's position. It is valid while the buffer is reachable. */
     private static long address(ByteBuffer range) {
         return BufferUtil.address(range) + range.position();
     }
@@ -140,7 +149,7 @@ public final class GradientMean implements SumArithmetic {
         return s0 + s2 + (s1 + s3);
     }
 
-    /** The same without an addend: a loop of its own, which has no choice to make for an element. */
+    /** The variant without an addend. A separate loop avoids a branch per element. */
     private double part(long to, long x, int elements) {
         double s0 = 0;
         double s1 = 0;

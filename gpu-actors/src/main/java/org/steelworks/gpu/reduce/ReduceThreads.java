@@ -10,15 +10,15 @@ import java.util.concurrent.atomic.AtomicIntegerArray;
 import java.util.function.IntConsumer;
 
 /**
- * Shares the parts of a bucket among the threads of a device: the calling thread is one of them, and does alone what has to be done
- * in order. One caller at a time.
+ * Processes the parts of a bucket in parallel. The calling thread takes part and also runs the sequential step. Only
+ * one thread may call it at a time.
  */
 final class ReduceThreads implements AutoCloseable {
     private final int helpers;
-    /** Null where the calling thread is alone. */
+    /** Null if only the calling thread is used. */
     private final ExecutorService threads;
 
-    /** @param threads with the calling one */
+    /** @param threads the number of threads, including the caller */
     ReduceThreads(int threads) {
         this.helpers = threads - 1;
         AtomicInteger number = new AtomicInteger();
@@ -31,7 +31,7 @@ final class ReduceThreads implements AutoCloseable {
                 });
     }
 
-    /** Parts that are taken and that are done. */
+    /** Tracks the claimed and completed parts of one call. */
     private record Round(int parts, IntConsumer work, AtomicInteger taken, AtomicIntegerArray done) {
         boolean takeOne() {
             int part = taken.getAndIncrement();
@@ -52,10 +52,10 @@ final class ReduceThreads implements AutoCloseable {
     }
 
     /**
-     * Returns when nobody works on a part any more.
+     * Processes all parts and returns after every thread has finished.
      *
-     * @param work done once for each part, by any thread
-     * @param inOrder done for each part after its work, by this thread
+     * @param work runs once per part, on any thread
+     * @param inOrder runs for each part after its work, in order, on the calling thread
      */
     void run(int parts, IntConsumer work, IntConsumer inOrder) {
         Round round = new Round(parts, work, new AtomicInteger(), new AtomicIntegerArray(parts));
@@ -71,7 +71,7 @@ final class ReduceThreads implements AutoCloseable {
                 }
             }
         } finally {
-            // whatever became of this thread's parts: the memory is not to be given away while others are at it
+            // wait even after a failure, because the memory must not be released while other threads use it
             round.taken.set(parts);
             others.forEach(other -> other.exceptionally(error -> null).join());
         }

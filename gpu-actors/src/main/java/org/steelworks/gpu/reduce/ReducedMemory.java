@@ -10,34 +10,37 @@ import org.steelworks.core.tensor.AlignedBuffers;
 import org.steelworks.core.tensor.BufferSource;
 
 /**
- * Where the reduced gradient of each bucket lies until its step is applied: in the memory of this member's first own root, in
- * memory of its own for members of this machine to read, or in such memory of the bucket's primary.
+ * Stores each bucket's reduced gradient until its step is applied. A bucket is in this member's first root, in a
+ * dedicated buffer that other members of this machine read, or in such a buffer of the bucket's primary.
  *
- * <p>In memory of the first own root: whoever has or gets a reduced bucket has sent that root, or summed it himself, and does not
- * need it any more. But the next leaf overwrites it, whether the others have applied the step or not. So what they read lies apart,
- * whether it was reduced here or came for all of this machine, and is written again by the next reduction alone. That one has roots of all members, who compute them after they have applied the
- * step before; a reader that is no member any more finds the memory renewed, and gives up what it made.
+ * <p>The first root can be reused, because it has already been sent or summed when the reduced bucket exists. However,
+ * the next leaf overwrites it even if other members have not applied the step yet. Buckets that others read therefore
+ * get a dedicated buffer, whether they were reduced here or received for the whole machine.
  *
- * <p>Buckets are applied and dropped by the device thread, reduced by it or during its backward pass, and arrive on the agent thread.
+ * <p>Only the next reduction overwrites that buffer. It needs roots from all members, which they compute only after
+ * applying the previous step. A reader that is no longer a member finds the buffer invalidated and discards its result.
+ *
+ * <p>The device thread applies and drops buckets. They are reduced by that thread or during its backward pass, and
+ * received on the agent thread.
  */
 public final class ReducedMemory implements AutoCloseable {
     private final BucketPlan buckets;
     private final RootMemory roots;
     private final BufferSource source;
-    /** Memory that others read; only of buckets that they get or got from this member. */
+    /** The dedicated buffers, only for buckets that others read or have read from this member. */
     private final Map<Integer, ByteBuffer> shared = new HashMap<>();
-    /** Buckets in memory of their primaries. */
+    /** Views of buckets in their primaries' memory. */
     private final Map<Integer, RemoteItem.View> elsewhere = new HashMap<>();
-    /** Buckets to be reduced where others can read them. */
+    /** The buckets that other members read. */
     private BitSet readByOthers = new BitSet();
-    /** Whether others can read those that have no memory yet; null before that is known. */
+    /** Whether shared memory can hold all buffers that are not allocated yet, or null until checked. */
     private Boolean room;
-    /** Buckets that lie in {@link #shared}. */
+    /** The buckets currently stored in {@link #shared}. */
     private final BitSet sharing = new BitSet();
 
     /**
-     * @param roots whose first own root's memory is used
-     * @param source of memory that others may read
+     * @param roots provides the first local root, whose memory is reused
+     * @param source allocates memory that other members can read
      */
     public ReducedMemory(BucketPlan buckets, RootMemory roots, BufferSource source) {
         this.buckets = buckets;
@@ -51,13 +54,16 @@ public final class ReducedMemory implements AutoCloseable {
         room = null;
     }
 
-    /** Where a bucket is to be reduced to; what others were sent from there is shut. */
+    /**
+     * Returns the destination for a bucket's reduction and invalidates earlier readers of it. Null before the first
+     * step.
+     */
     synchronized ByteBuffer reducing(int bucket) {
         ByteBuffer own = roots.firstOwn(bucket);
         if (own == null) {
             return null;
         }
-        // where others cannot read this member's roots, they are sent bytes of this bucket as well
+        // if others cannot map this member's roots, this bucket is also sent to them by copy
         boolean apart = readByOthers.get(bucket) && source.shares(own);
         sharing.set(bucket, apart);
         if (!apart) {
@@ -69,7 +75,7 @@ public final class ReducedMemory implements AutoCloseable {
         return memory.duplicate().order(memory.order());
     }
 
-    /** Asked for all of them at once: they are not to take the last room bit by bit. */
+    /** Checks the capacity for all buffers at once, so that they do not gradually exhaust shared memory. */
     private boolean room() {
         if (room == null) {
             room = source.hasRoom(readByOthers.stream()
@@ -84,16 +90,16 @@ public final class ReducedMemory implements AutoCloseable {
         return (long) buckets.bucket(bucket).length() * roots.dtype().bytes();
     }
 
-    /** Where the bytes of a bucket that comes from its primary belong; null before this worker's first step. */
+    /** Returns the receive buffer for a bucket from its primary, or null before this worker's first step. */
     public synchronized ByteBuffer arriving(int bucket) {
         forget(bucket);
         return reducing(bucket);
     }
 
     /**
-     * Keeps a bucket that lies in memory of its primary, which stays readable from now on even if the primary ends.
+     * Opens a view of a bucket in its primary's memory. It stays readable even if the primary exits.
      *
-     * @return whether it is still there
+     * @return whether the bucket is still valid
      */
     public synchronized boolean keep(int bucket, RemoteItem item) {
         RemoteItem.View view = item.open();
@@ -117,7 +123,7 @@ public final class ReducedMemory implements AutoCloseable {
         }
     }
 
-    /** A reduced bucket; a view, not to be written. */
+    /** Returns a view of a reduced bucket, which the caller must not modify. */
     public synchronized ByteBuffer bytes(int bucket) {
         RemoteItem.View remote = elsewhere.get(bucket);
         if (remote != null) {
@@ -128,15 +134,15 @@ public final class ReducedMemory implements AutoCloseable {
     }
 
     /**
-     * Whether all that was read of a bucket so far was its reduced gradient. If not, its primary is in a newer generation, of which
-     * this member is none.
+     * Whether everything read from the bucket so far was valid. If not, its primary has entered a generation without
+     * this member.
      */
     public synchronized boolean intact(int bucket) {
         RemoteItem.View remote = elsewhere.get(bucket);
         return remote == null || remote.intact();
     }
 
-    /** Forgets all reduced buckets, which this member has applied or never will. Device thread. */
+    /** Releases all reduced buckets after they were applied or abandoned. Device thread only. */
     public synchronized void drop() {
         elsewhere.values().forEach(RemoteItem.View::close);
         elsewhere.clear();

@@ -19,13 +19,13 @@ import org.steelworks.core.tensor.DType;
 import org.steelworks.gpu.tensor.FlatVectors;
 
 /**
- * The subtree roots a worker has: its own as whole gradients, others' and those it adds up for its machine bucket by bucket as they arrive, or where they can be
- * read. Own roots are written by the device thread, arriving ones by the agent thread; the step machine says when each may be
- * read.
+ * Stores a worker's subtree roots. Its local roots are whole gradients. Other members' roots and per-machine sums are
+ * stored per bucket, as copies or as references to remote memory. The device thread writes local roots, and the agent
+ * thread writes received ones. The step machine decides when each may be read.
  *
- * <p>Whole gradients come from a {@link BufferSource} whose memory peers may read themselves, late. Within a generation the
- * protocol keeps it as it is until they have, because nobody goes on before all are prepared; what is late beyond that is of a
- * generation that is over, and is shut out by renewing the source before the memory is written again.
+ * <p>Local roots come from a {@link BufferSource}, and peers may read them directly at a later time. Within a
+ * generation they stay unchanged until then, because no member continues before all are prepared. Any later reader
+ * belongs to an old generation, and is invalidated by renewing the buffer before it is overwritten.
  */
 public final class RootMemory {
     private record Place(int bucket, LeafTree.Node node) {}
@@ -36,14 +36,14 @@ public final class RootMemory {
     private final Map<LeafTree.Node, FlatVectors> own = new ConcurrentHashMap<>();
     private final Map<Place, ByteBuffer> inbox = new HashMap<>();
     private final Map<Place, RemoteItem> remote = new HashMap<>();
-    /** Roots that this member added up for its machine. */
+    /** The roots that this member summed for its machine. */
     private final Map<Place, ByteBuffer> sums = new HashMap<>();
 
     private volatile FlatVectors first;
 
     /**
-     * @param dtype of roots and reduced buckets
-     * @param source of the memory of whole gradients
+     * @param dtype the element type of roots and reduced buckets
+     * @param source allocates whole gradients
      */
     public RootMemory(BucketPlan buckets, DType dtype, BufferSource source) {
         this.buckets = buckets;
@@ -61,24 +61,24 @@ public final class RootMemory {
         return buckets.bucket(bucket).length() * dtype.bytes();
     }
 
-    /** Zeroed memory for a gradient that may become an own root. */
+    /** Allocates a zeroed gradient that may become a local root. */
     public FlatVectors newGradient(ParameterTable table) {
         return FlatVectors.uniform(table, dtype, source);
     }
 
-    /** Keeps an own root. */
+    /** Stores a local root. */
     public void keepOwn(LeafTree.Node node, FlatVectors gradient) {
         if (own.isEmpty()) {
             first = gradient;
         }
         own.put(node, gradient);
-        // one that was added up in an older generation, maybe after this one began
+        // drop stale sums of this node from an older generation, which may have finished after this one began
         synchronized (this) {
             sums.keySet().removeIf(place -> place.node.equals(node));
         }
     }
 
-    /** Forgets the own roots: their memory is about to be written again. */
+    /** Drops the local roots before their memory is overwritten. */
     public void dropOwn() {
         renewOwn();
         own.clear();
@@ -88,18 +88,21 @@ public final class RootMemory {
         own.values().forEach(root -> root.buffers().forEach(source::renew));
     }
 
-    /** A view of a bucket of the first root that was kept since {@link #dropOwn}, or before it; null if there was none. */
+    /**
+     * Returns a bucket of the first local root, or null if there never was one. After {@link #dropOwn}, it uses the old
+     * root until a new one is stored.
+     */
     ByteBuffer firstOwn(int bucket) {
         FlatVectors memory = first;
         return memory == null ? null : memory.bytes(buckets.bucket(bucket));
     }
 
-    /** A view of a bucket of an own root. */
+    /** Returns a view of a bucket of a local root. */
     public ByteBuffer own(int bucket, LeafTree.Node node) {
         return own.get(node).bytes(buckets.bucket(bucket));
     }
 
-    /** A view of a bucket of a root that leaves this machine or this member: added up, or an own one. */
+    /** Returns a view of an outgoing root's bucket: the per-machine sum if there is one, otherwise the local root. */
     public ByteBuffer leaving(int bucket, LeafTree.Node node) {
         ByteBuffer sum;
         synchronized (this) {
@@ -108,7 +111,10 @@ public final class RootMemory {
         return sum == null ? own(bucket, node) : view(sum);
     }
 
-    /** Memory for a root that is added up here. It may be written again once the step is decided: then all have it. */
+    /**
+     * Returns the buffer for a root that is summed here. It may be reused once the step is decided, since it has been
+     * delivered by then.
+     */
     synchronized ByteBuffer summing(int bucket, LeafTree.Node node) {
         return view(sums.computeIfAbsent(new Place(bucket, node), this::allocate));
     }
@@ -121,23 +127,23 @@ public final class RootMemory {
         return AlignedBuffers.allocate(bytesOf(place.bucket));
     }
 
-    /** Keeps where an arriving root can be copied from, in place of its bytes. */
+    /** Stores a reference to a remote root instead of a copy. */
     public synchronized void keepRemote(int bucket, LeafTree.Node node, RemoteItem root) {
         remote.put(new Place(bucket, node), root);
     }
 
-    /** Where an arrived root can be copied from; null if its bytes are in {@link #inbox}. */
+    /** Returns the reference to a remote root, or null if its bytes are in {@link #inbox}. */
     public synchronized RemoteItem remote(int bucket, LeafTree.Node node) {
         return remote.get(new Place(bucket, node));
     }
 
-    /** Where the bytes of an arriving root belong. */
+    /** Returns the receive buffer for a root. */
     public synchronized ByteBuffer arriving(int bucket, LeafTree.Node node) {
         remote.remove(new Place(bucket, node));
         return inbox(bucket, node);
     }
 
-    /** Gives up the memory for arriving roots of buckets that this member no longer adds up, and returns it. */
+    /** Removes and returns the receive buffers of buckets that this member no longer sums. */
     public synchronized List<ByteBuffer> retainInbox(IntPredicate addsUp) {
         List<Place> unused = inbox.keySet().stream()
                 .filter(place -> !addsUp.test(place.bucket))
@@ -145,16 +151,16 @@ public final class RootMemory {
         return unused.stream().map(inbox::remove).toList();
     }
 
-    /** The bytes of an arrived root. */
+    /** Returns the bytes of a received root. */
     public synchronized ByteBuffer inbox(int bucket, LeafTree.Node node) {
         return view(inbox.computeIfAbsent(new Place(bucket, node), this::allocate));
     }
 
     /**
-     * A new generation begins: what was sent in older ones is not to be read any more, and memory of roots that it does not send
-     * is freed.
+     * Starts a new generation. Invalidates the roots sent in older ones and frees the buffers of roots that no longer
+     * exist.
      *
-     * @param nodes roots of all its members
+     * @param nodes the roots of all members of the new generation
      */
     public synchronized void enterGeneration(Set<LeafTree.Node> nodes) {
         renewOwn();

@@ -11,10 +11,11 @@ interface SumArithmetic {
     void add(ByteBuffer destination, ByteBuffer x, ByteBuffer addend);
 
     /**
-     * destination = (x + addend) / leaves, element by element: the bits of {@link #add} and a division.
+     * Computes destination = (x + addend) / leaves elementwise, with the same bits as {@link #add} followed by a
+     * division.
      *
-     * @param addend may be empty: nothing is added then
-     * @return {@code squares} plus the squares of the destination; not finite exactly where an element is not
+     * @param addend the second operand, or an empty buffer for none
+     * @return {@code squares} plus the destination's sum of squares, which is non-finite if and only if an element is
      */
     double into(ByteBuffer destination, ByteBuffer x, ByteBuffer addend, double squares);
 }

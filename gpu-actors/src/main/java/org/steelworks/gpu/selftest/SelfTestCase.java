@@ -24,7 +24,7 @@ public record SelfTestCase(
         this(name, table, precision, passes, Arithmetic.NEWEST);
     }
 
-    /** Ways through the kernels. */
+    /** The code paths that a case can exercise. */
     public enum Pass {
         /** A leaf of pretraining, and validation. */
         TEXT,
@@ -53,10 +53,11 @@ public record SelfTestCase(
     private static final long CUT_ELEMENTS = VOCABULARY * WIDTH * 3L / 4;
 
     /**
-     * A run's model in small, with its head size and its kind of layer, and the passes that the run needs. The results are
-     * part of a GPU run's fingerprint, so any change here makes stored GPU runs start a new chapter.
+     * Creates a scaled-down version of a run's model, with the same head size and layer type, and the passes that the
+     * run needs. The results are part of a GPU run's fingerprint, so any change here makes stored GPU runs start a new
+     * chapter.
      *
-     * @param objective null for plain text
+     * @param objective null for pretraining
      */
     public static SelfTestCase ofRun(ModelSpec model, TrainSpec.Precision precision, ObjectiveSpec objective) {
         Set<Pass> passes = objective == null
@@ -69,7 +70,7 @@ public record SelfTestCase(
         return new SelfTestCase(model.family(), ParameterTable.of(shrunk(model)), precision, passes);
     }
 
-    /** A case of {@link #ofRun} for the run's arithmetic. */
+    /** Adapts a case from {@link #ofRun} to the run's arithmetic version. */
     public SelfTestCase with(Arithmetic ofRun) {
         Set<Pass> all = EnumSet.copyOf(passes);
         if (passes.contains(Pass.WEIGHTED) && ofRun.sharesPrompts()) {

@@ -176,7 +176,7 @@ final class SelfTestPasses {
         }
     }
 
-    /** What a model computes at padding is undefined, and has the weight 0. */
+    /** Multiplies elementwise. This masks the undefined values at padding positions, whose weight is 0. */
     private static float[] times(float[] values, float[] factors) {
         float[] products = new float[values.length];
         for (int i = 0; i < products.length; i++) {
@@ -185,7 +185,7 @@ final class SelfTestPasses {
         return products;
     }
 
-    /** A prompt, another one that shares its beginning, and a token of each in a batch with an idle row. */
+    /** Prefills two prompts with a shared prefix, then decodes one token for each in a batch with an idle row. */
     private void generation() {
         ByteBuffer logits = AlignedBuffers.allocate(DType.F32, 3L * VOCABULARY);
         try (KvCache one = decoder.cache(2 * PROMPT);
@@ -198,7 +198,9 @@ final class SelfTestPasses {
         keep("logits", logits.asFloatBuffer().limit(2 * VOCABULARY));
     }
 
-    /** One sequence alone, and then in another row and at another place in memory, behind a longer and a shorter one. */
+    /**
+     * Decodes one sequence alone, and again at a different row and cache offset, after a longer and a shorter sequence.
+     */
     private void neighbours() {
         // more than one block of keys
         int[] prompt = tokens(4 * PROMPT);
@@ -206,7 +208,9 @@ final class SelfTestPasses {
         results.put(SelfTestRule.AMONG_OTHERS, logitsOfLast(List.of(tokens(LENGTH - 1), tokens(1), prompt)));
     }
 
-    /** Reads the prompts, and then the first token of each again, in a step of three rows. */
+    /**
+     * Prefills the prompts, feeds each its own first token in a three-row step, and returns the last prompt's logits.
+     */
     private float[] logitsOfLast(List<int[]> prompts) {
         ByteBuffer logits = AlignedBuffers.allocate(DType.F32, 3L * VOCABULARY);
         List<KvCache> caches = new ArrayList<>();

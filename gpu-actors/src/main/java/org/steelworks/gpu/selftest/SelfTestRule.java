@@ -33,15 +33,14 @@ public final class SelfTestRule {
     public record Deviation(double size, String result) {}
 
     /**
-     * What the self-test found.
+     * The result of a self-test.
      *
-     * @param digest of the device's first results
-     * @param repeatable whether its second results have the same digest
-     * @param independent whether a generated sequence has the same bits with and without neighbours
-     * @param difference the largest distance between a result and the CPU's, relative to the length of the CPU's; NaN counts as
-     *     infinite
+     * @param digest the digest of the device's first results
+     * @param repeatable whether the second results have the same digest
+     * @param independent whether a generated sequence has the same bits alone and in a batch
+     * @param difference the largest relative L2 error of any result against the CPU. NaN counts as infinite.
      * @param furthest the name of that result
-     * @param norm the largest difference between the norm of a result and that of the CPU's
+     * @param norm the largest relative difference between a result's norm and the CPU's
      */
     public record Verdict(
             Digest128 digest,
@@ -51,7 +50,7 @@ public final class SelfTestRule {
             String furthest,
             double tolerance,
             Deviation norm) {
-        /** What is wrong with the device; empty if it has passed. */
+        /** The reason why the device failed, or empty if it passed. */
         public Optional<String> failure() {
             if (!repeatable) {
                 return Optional.of("two computations of the same input gave different bits");

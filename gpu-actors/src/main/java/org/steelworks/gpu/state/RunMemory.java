@@ -14,10 +14,12 @@ import org.steelworks.core.tensor.DType;
 import org.steelworks.gpu.tensor.FlatVectors;
 
 /**
- * A worker's parameters and optimizer state in one run. Compute weights of all buckets, since every member computes with
- * all of them; master weights and moments only of buckets that it holds. In fp32 a bucket's compute weights are
- * its master weights; in bf16-mixed the matrices have bf16 compute weights and fp32 masters apart. Written by the device
- * thread, and by the agent thread where the step machine let an item in while the device leaves that bucket alone.
+ * A worker's parameters and optimizer state for one run. It has the compute weights of all buckets, but master weights
+ * and moments only for the buckets that it holds. In fp32, the compute weights are the master weights. In bf16-mixed,
+ * matrices have bf16 compute weights and separate fp32 masters.
+ *
+ * <p>The device thread writes this memory. The agent thread also writes received items that the step machine has
+ * admitted, while the device is not using that bucket.
  */
 public final class RunMemory {
     private final ParameterTable table;
@@ -75,7 +77,9 @@ public final class RunMemory {
         return view(squares, bucket);
     }
 
-    /** Gives up the master weights and moments of all other buckets, and returns their memory. Compute weights stay. */
+    /**
+     * Removes and returns the master weights and moments of all buckets outside {@code held}. Compute weights are kept.
+     */
     public synchronized List<ByteBuffer> retain(BitSet held) {
         List<ByteBuffer> unused = new ArrayList<>();
         for (ByteBuffer[] part : List.of(masters, moments, squares)) {

@@ -23,7 +23,7 @@ public final class SharedWeights {
         this.source = source;
     }
 
-    /** @param buckets whose weights are to be shared; none of them is if there is no room for all */
+    /** @param buckets the buckets whose weights should be shared. None is shared unless all fit. */
     public void enterGeneration(BitSet buckets) {
         copies.keySet().removeIf(bucket -> !buckets.get(bucket));
         // after a rollback, the same step may have other weights

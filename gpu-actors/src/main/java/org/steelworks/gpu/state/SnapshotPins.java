@@ -10,8 +10,9 @@ import org.steelworks.core.bucket.Bucket;
 import org.steelworks.core.tensor.AlignedBuffers;
 
 /**
- * Keeps the state of a step for the snapshot thread while the device goes on: a pinned bucket that is to be updated is
- * copied to a buffer of a bounded pool first; with the pool empty its update waits until that bucket is written.
+ * Preserves a step's state for the snapshot thread by copy-on-write while training continues. Before a pinned bucket is
+ * updated, it is copied into a buffer from a bounded pool. If the pool is exhausted, the update waits for the snapshot
+ * thread.
  */
 public final class SnapshotPins implements SnapshotSink.Lender {
     private enum Stage {
@@ -35,7 +36,7 @@ public final class SnapshotPins implements SnapshotSink.Lender {
     private long waits;
     private volatile boolean waiting;
 
-    /** @param share part of the state that the pool may take, such as 0.05; at least one bucket */
+    /** @param share the pool size as a fraction of the state, such as 0.05. The pool holds at least one bucket. */
     public SnapshotPins(RunMemory memory, double share) {
         this.memory = memory;
         int largest = memory.buckets().buckets().stream()
@@ -46,7 +47,7 @@ public final class SnapshotPins implements SnapshotSink.Lender {
         this.poolBuckets = Math.max(1, (int) (memory.buckets().size() * share));
     }
 
-    /** Pins buckets at the state they have now. The snapshot before must have been released. */
+    /** Pins the current state of the buckets. The previous snapshot must have been released. */
     public synchronized void pin(int[] buckets) {
         if (!pins.isEmpty()) {
             throw new IllegalStateException("a snapshot is still being written");
@@ -58,8 +59,8 @@ public final class SnapshotPins implements SnapshotSink.Lender {
     }
 
     /**
-     * Before the device overwrites a bucket: keeps what the snapshot still needs. Waits for the snapshot thread where the
-     * pool is empty, until a bucket is written or the snapshot is abandoned.
+     * Call this before overwriting a bucket. Copies the bucket if the snapshot still needs it. If the pool is exhausted
+     * or the bucket is being written, waits for the snapshot thread or until the snapshot is abandoned.
      */
     public synchronized void beforeUpdate(int bucket) throws InterruptedException {
         Pin pin = pins.get(bucket);
@@ -97,14 +98,14 @@ public final class SnapshotPins implements SnapshotSink.Lender {
         return true;
     }
 
-    /** A bucket's state is about to be replaced: a snapshot that still needs it fails. */
+    /** Call this before replacing a bucket's state. Fails the snapshot if it still needs the bucket. */
     public synchronized void replacing(int bucket) {
         if (pins.containsKey(bucket)) {
             abandon();
         }
     }
 
-    /** State is being replaced by another history: the snapshot under way fails instead of mixing both. */
+    /** Fails the snapshot in progress, so that it cannot mix states from two different histories. */
     public synchronized void abandon() {
         if (!pins.isEmpty()) {
             abandoned = true;
@@ -112,7 +113,7 @@ public final class SnapshotPins implements SnapshotSink.Lender {
         }
     }
 
-    /** The snapshot has ended, however. */
+    /** Releases all pins after a snapshot has succeeded or failed. */
     public synchronized void release() {
         for (Pin pin : pins.values()) {
             if (pin.copy != null) {
@@ -128,7 +129,7 @@ public final class SnapshotPins implements SnapshotSink.Lender {
         return waiting;
     }
 
-    /** How often an update waited because the pool was empty. */
+    /** The number of times that an update had to wait. */
     public synchronized long waits() {
         return waits;
     }

@@ -8,17 +8,17 @@ import org.steelworks.core.bucket.SavedBucket;
 
 /** Writes a worker's part of a checkpoint. Called on the snapshot thread, one snapshot at a time. */
 public interface SnapshotSink {
-    /** Lends a bucket's state, pinned while it is used. */
+    /** Provides a bucket's state and keeps it pinned during the callback. */
     interface Lender {
         void lend(Bucket bucket, Use use) throws IOException;
     }
 
-    /** What is done with a lent bucket. */
+    /** A callback that reads a pinned bucket. */
     interface Use {
         void with(ByteBuffer weights, ByteBuffer moment, ByteBuffer square) throws IOException;
     }
 
-    /** What was written. */
+    /** A written checkpoint file and its buckets. */
     record Part(String file, long bytes, List<SavedBucket> buckets) {}
 
     /** Writes the buckets of {@code step} durably; they are not published yet. */

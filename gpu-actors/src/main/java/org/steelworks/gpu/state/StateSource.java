@@ -5,21 +5,23 @@ import java.nio.ByteBuffer;
 import org.steelworks.core.bucket.Bucket;
 import org.steelworks.core.generation.Base;
 
-/** Where state comes from that no member has: a checkpoint, or the recipe's initial weights. Called on the device thread. */
+/**
+ * Supplies state that no member holds, from a checkpoint or the recipe's initial weights. Called on the device thread.
+ */
 public interface StateSource {
     /**
-     * Fills a bucket's weights and, where asked for, its moments, as of the base's step; checks what it reads.
+     * Reads and verifies a bucket's weights, and optionally its moments, at the base's step.
      *
      * @param weights fp32, {@code 4 * bucket.length()} bytes from position 0
-     * @param moment first moment, or null where only weights are wanted
-     * @param square second moment, null together with {@code moment}
-     * @throws IOException where the base cannot be read or is damaged
+     * @param moment the first moment, or null to read only weights
+     * @param square the second moment, which is null if {@code moment} is
+     * @throws IOException if the base is unreadable or corrupt
      */
     void read(Base base, Bucket bucket, ByteBuffer weights, ByteBuffer moment, ByteBuffer square) throws IOException;
 
     /**
-     * A name for the run's initial weights that no others have on this machine, of letters, digits and hyphens; empty where there is
-     * none.
+     * Returns an id for the run's initial weights that is unique on this machine, or empty if there is none. It
+     * consists of letters, digits and hyphens.
      */
     default String beginning() throws IOException {
         return "";

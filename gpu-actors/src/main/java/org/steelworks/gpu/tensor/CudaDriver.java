@@ -7,7 +7,10 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/** What NVIDIA's driver and cuBLAS say of the first GPU that this process sees. DJL does not pass it on. Any thread. */
+/**
+ * Queries NVIDIA's driver and cuBLAS for properties that DJL does not expose. Methods without a device argument use the
+ * first visible GPU. Thread-safe.
+ */
 public final class CudaDriver {
     static final int SUCCESS = 0;
     private static final int OUT_OF_MEMORY = 2;
@@ -42,7 +45,7 @@ public final class CudaDriver {
         return count[0];
     }
 
-    /** Such as {@code NVIDIA H800}. */
+    /** The device name, such as {@code NVIDIA H800}. */
     public static String deviceName() {
         byte[] name = new byte[256];
         require("cuDeviceGetName", name, name.length, device());
@@ -103,7 +106,7 @@ public final class CudaDriver {
         return version[0] / 1000 + "." + version[0] % 1000 / 10;
     }
 
-    /** Such as {@code 12.6.4}. */
+    /** The cuBLAS version, such as {@code 12.6.4}. */
     public static String cublasVersion() {
         return IntStream.range(0, 3)
                 .mapToObj(part -> {

@@ -6,7 +6,7 @@ import java.util.Optional;
 
 /** The folder into which {@code steel gpu install} puts the CUDA build of libtorch. It may not exist. */
 public record CudaInstallation(Path root) {
-    /** Names the folder. The launcher gives it a default. */
+    /** The environment variable that sets the folder. The launcher provides a default. */
     public static final String VARIABLE = "STEEL_CUDA_DIR";
 
     /** Empty in a process that does not descend from the launcher. */
@@ -16,7 +16,10 @@ public record CudaInstallation(Path root) {
                 .map(folder -> new CudaInstallation(Path.of(folder).toAbsolutePath()));
     }
 
-    /** The unpacked libraries. The folder gets this name only when it is complete. The launcher has the same name. */
+    /**
+     * The folder of the unpacked libraries. It gets this name only when complete. The launcher hard-codes the same
+     * name.
+     */
     public Path libraries() {
         return root.resolve("torch-2.7.1-cu126");
     }

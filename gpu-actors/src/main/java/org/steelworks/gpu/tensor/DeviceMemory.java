@@ -15,8 +15,8 @@ import org.steelworks.core.tensor.AlignedBuffers;
 import org.steelworks.core.tensor.DType;
 
 /**
- * The memory of one device, with views of the host's, and the only maker of {@link DeviceTensor}s that do not come out of a
- * kernel. It counts the tensors that are open, so that a leak shows. Used by the device thread only.
+ * Creates all {@link DeviceTensor}s of one device that are not kernel results, including views of host memory. It
+ * counts open tensors to detect leaks. Device thread only.
  */
 public final class DeviceMemory implements AutoCloseable {
     private final Placement placement;
@@ -29,9 +29,9 @@ public final class DeviceMemory implements AutoCloseable {
     }
 
     /**
-     * Loads libtorch where it is not loaded yet.
+     * Opens a device, loading libtorch if necessary.
      *
-     * @throws DeviceMissingException when this libtorch or this machine has no such device
+     * @throws DeviceMissingException if this libtorch build or this machine has no such device
      */
     public static DeviceMemory of(Placement placement) {
         Libtorch.choose(placement);
@@ -43,16 +43,14 @@ public final class DeviceMemory implements AutoCloseable {
         return new DeviceMemory(placement, (PtNDManager) engine.newBaseManager(Device.gpu(0)));
     }
 
-    /** Where the tensors of this memory lie. */
     public Placement placement() {
         return placement;
     }
 
     /**
-     * The buffer's own memory as an fp32 tensor of the host: what kernels write there is in the buffer. The tensor keeps the
-     * buffer reachable.
+     * Returns a zero-copy fp32 host tensor over the buffer. The tensor keeps the buffer reachable.
      *
-     * @param buffer direct, little-endian; all of it from position to limit
+     * @param buffer a direct, little-endian buffer, used from position to limit
      */
     public DeviceTensor view(ByteBuffer buffer, long... shape) {
         return view(buffer, DType.F32, shape);
@@ -63,7 +61,10 @@ public final class DeviceMemory implements AutoCloseable {
         return view(buffer, dtype.bytes(), dataType(dtype), new Shape(shape));
     }
 
-    /** The buffer's own memory as elements of 16 bits, which a kernel has to take for bf16: DJL aborts on that type. */
+    /**
+     * Returns a zero-copy tensor of 16-bit elements for a kernel to reinterpret as bf16, because DJL aborts on that
+     * type.
+     */
     public DeviceTensor words(ByteBuffer buffer, long... shape) {
         return view(buffer, Short.BYTES, DataType.FLOAT16, new Shape(shape));
     }
@@ -80,7 +81,7 @@ public final class DeviceMemory implements AutoCloseable {
         return adopt(JniUtils.createNdFromByteBuffer(manager, exact, extents, dtype, SparseFormat.DENSE, Device.cpu()));
     }
 
-    /** A vector of integers in the host's memory, as kernels read their settings. */
+    /** Creates an int64 host vector, as used for kernel settings. */
     public DeviceTensor integers(long... values) {
         ByteBuffer buffer = AlignedBuffers.allocate(DType.I64, values.length);
         buffer.asLongBuffer().put(values);
@@ -101,28 +102,31 @@ public final class DeviceMemory implements AutoCloseable {
         return view(buffer, DType.F32, values.length);
     }
 
-    /** A zeroed fp32 tensor on the device, in memory of its own. */
+    /** Allocates a zeroed fp32 tensor on the device. */
     public DeviceTensor zeros(long... shape) {
         return adopt((PtNDArray) manager.zeros(new Shape(shape), DataType.FLOAT32));
     }
 
-    /** An fp32 tensor on the device whose values are not set: of large ones, only what is written takes memory of the host. */
+    /**
+     * Allocates an uninitialized fp32 tensor on the device. On the host, a large tensor uses physical memory only for
+     * written pages.
+     */
     public DeviceTensor unset(long... shape) {
         return adopt((PtNDArray) manager.create(new Shape(shape), DataType.FLOAT32));
     }
 
-    /** Takes over an array that a kernel made. */
+    /** Takes ownership of an array returned by a kernel. */
     public DeviceTensor adopt(PtNDArray array) {
         open++;
         return new DeviceTensor(this, array);
     }
 
-    /** Bytes of a GPU that no process uses. A CPU has no limit of its own. */
+    /** The GPU's free memory in bytes, or unlimited for a CPU. */
     public long freeBytes() {
         return placement == Placement.CUDA ? CudaDriver.freeBytes() : Long.MAX_VALUE;
     }
 
-    /** Tensors made and not closed. */
+    /** The number of tensors that are not closed yet. */
     public long openTensors() {
         return open;
     }

@@ -2,7 +2,7 @@ package org.steelworks.gpu.tensor;
 
 import java.io.Serial;
 
-/** There is no device here that can do the work; the message says what is missing and what to do. */
+/** Thrown if this machine has no device that can do the work. The message gives the cause and remedy. */
 public final class DeviceMissingException extends RuntimeException {
     @Serial
     private static final long serialVersionUID = 1L;

@@ -3,8 +3,8 @@ package org.steelworks.gpu.tensor;
 import ai.djl.pytorch.engine.PtNDArray;
 
 /**
- * One tensor on the device. Whoever holds it closes it, once or more often; closing the last handle of an autograd graph
- * frees the graph. Device thread only.
+ * A handle to a device tensor. Its owner must close it, and closing is idempotent. Closing the last handle of an
+ * autograd graph frees the graph. Device thread only.
  */
 public final class DeviceTensor implements AutoCloseable {
     private final DeviceMemory memory;
@@ -16,7 +16,7 @@ public final class DeviceTensor implements AutoCloseable {
         this.array = array;
     }
 
-    /** Extents, slowest first. */
+    /** The dimensions, outermost first. */
     public long[] shape() {
         return array.getShape().getShape();
     }

@@ -21,10 +21,9 @@ import org.steelworks.core.tensor.DType;
 import org.steelworks.core.tensor.HostTensor;
 
 /**
- * One buffer per flat vector of a model, in order of the vectors: weights, a gradient or a moment. All are fp32, but the
- * matrices that bf16-mixed computes with may be bf16, and so may a whole gradient sum.
- * Buffers are aligned and direct, so kernels, the network and files
- * work on the same memory. Not thread-safe: the caller says who writes when.
+ * One buffer per flat vector of a model, holding weights, a gradient or a moment. Buffers are fp32, except that the
+ * compute matrices of bf16-mixed and whole gradient sums may be bf16. They are aligned and direct, so kernels, the
+ * network and files use them without copying. Not thread-safe.
  */
 public final class FlatVectors {
     private final ParameterTable table;
@@ -57,7 +56,7 @@ public final class FlatVectors {
         return zeros(table, matrices, BufferSource.PRIVATE);
     }
 
-    /** Zeroed buffers, each of its own from {@code source}; see {@link #zeros(ParameterTable, DType)}. */
+    /** Like {@link #zeros(ParameterTable, DType)}, but allocates each buffer from {@code source}. */
     public static FlatVectors zeros(ParameterTable table, DType matrices, BufferSource source) {
         List<ByteBuffer> buffers = new ArrayList<>();
         for (FlatVector vector : table.vectors()) {
@@ -142,7 +141,7 @@ public final class FlatVectors {
         return vectors;
     }
 
-    /** These fp32 vectors as bf16-mixed computes with them. The vectors that stay fp32 are not copied. */
+    /** Converts the matrices of these fp32 vectors to bf16. The other vectors are shared, not copied. */
     public FlatVectors narrowed() {
         List<ByteBuffer> narrowed = new ArrayList<>();
         for (FlatVector vector : table.vectors()) {
@@ -158,9 +157,9 @@ public final class FlatVectors {
     }
 
     /**
-     * Weights for benchmarks, which are ready at once: all vectors share the memory of the largest, and it repeats a pattern.
+     * Creates benchmark weights quickly. All vectors share one buffer, which is filled with a repeating pattern.
      *
-     * @param pattern of 16-bit words that make sense both as bf16 and as halves of fp32
+     * @param pattern 16-bit words that are sensible both as bf16 values and as halves of fp32 values
      */
     public static FlatVectors repeating(ParameterTable table, DType matrices, ByteBuffer pattern) {
         List<Integer> sizes = table.vectors().stream()
@@ -184,7 +183,7 @@ public final class FlatVectors {
         return table.vectors().get(vector).kind() == VectorKind.MATMUL ? matrices : others;
     }
 
-    /** The memory of all vectors, in their order; views with positions of their own. */
+    /** Returns views of all vectors in order, each with an independent position. */
     public List<ByteBuffer> buffers() {
         return buffers.stream()
                 .map(buffer -> buffer.duplicate().order(ByteOrder.LITTLE_ENDIAN))

@@ -58,7 +58,7 @@ public record GpuSetup(State state, int count, String name, String problem) {
         }
     }
 
-    /** Asks the driver. */
+    /** Queries the driver for this machine's state. */
     public static GpuSetup here() {
         return with(Build.here());
     }
@@ -123,9 +123,10 @@ public record GpuSetup(State state, int count, String name, String problem) {
     }
 
     /**
-     * The line for a command that is about to use the CPU. Empty on a machine without a GPU.
+     * Returns the notice for a command that is about to use the CPU. Empty on a machine without a GPU.
      *
-     * @param howToUse what selects the GPU, such as {@code add --device cuda}; empty if the command does so by itself
+     * @param howToUse how to select the GPU, such as {@code add --device cuda}, or empty if the command selects it
+     *     automatically
      */
     public Optional<String> cpuNotice(String howToUse) {
         String start = "Using the CPU, not this machine's " + (name.isEmpty() ? "NVIDIA GPU" : name) + ": ";

@@ -12,13 +12,13 @@ import org.steelworks.core.tensor.BufferSource;
 import org.steelworks.core.tensor.CommonBuffer;
 
 /**
- * Locks the pages of host memory that a CUDA device copies from and to, so that it copies at the speed of its bus and straight
- * from the memory that is exchanged, without a staging buffer. For other devices it does nothing. What cannot be locked is
- * still copied, several times slower. Locked memory stays reachable until {@link #close}. Device thread only.
+ * Pins host memory so that a CUDA device can copy to and from it at full bus speed, without a staging buffer. It does
+ * nothing for other devices. Memory that cannot be pinned still works, but copies are several times slower. Pinned
+ * buffers stay reachable until {@link #close}. Device thread only.
  */
 public final class HostPages implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(HostPages.class);
-    /** CU_MEMHOSTREGISTER_PORTABLE: locked for whatever context uses it. */
+    /** CU_MEMHOSTREGISTER_PORTABLE: the memory is pinned for all CUDA contexts. */
     private static final int PORTABLE = 1;
 
     private final boolean cuda;
@@ -29,12 +29,11 @@ public final class HostPages implements AutoCloseable {
         this.cuda = cuda;
     }
 
-    /** Locks nothing yet. */
     public static HostPages of(Placement placement) {
         return new HostPages(placement == Placement.CUDA);
     }
 
-    /** Locks a direct buffer's memory, where there is a device that gains by it. */
+    /** Pins a direct buffer if the device is a GPU. */
     public void lock(ByteBuffer buffer) {
         if (!cuda || buffer.remaining() == 0) {
             return;
@@ -47,12 +46,12 @@ public final class HostPages implements AutoCloseable {
                 warn("the driver reports: " + CudaDriver.error(result));
             }
         } catch (UnsatisfiedLinkError e) {
-            // its other lines list the class path
+            // the message's other lines list the class path
             warn(e.getMessage().lines().findFirst().orElse(""));
         }
     }
 
-    /** A source whose buffers are locked. */
+    /** Wraps a source so that the buffers it allocates are pinned. */
     public BufferSource locking(BufferSource source) {
         if (!cuda) {
             return source;
@@ -87,7 +86,7 @@ public final class HostPages implements AutoCloseable {
         };
     }
 
-    /** Whether everything could be locked so far. */
+    /** Whether every attempt to pin memory has succeeded. */
     public boolean lockedAll() {
         return !warned;
     }

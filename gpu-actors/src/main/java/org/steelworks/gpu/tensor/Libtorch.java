@@ -21,14 +21,14 @@ public final class Libtorch {
                 && GpuSetup.here().ready();
     }
 
-    /** Announces where this process will compute. It has no effect once libtorch is loaded, or once a GPU was announced. */
+    /** Selects the build for a placement. It has no effect once libtorch is loaded or the GPU build was selected. */
     public static synchronized void choose(Placement placement) {
         if (!LOADED.get() && !INSTALLED_CHOSEN.get()) {
             INSTALLED_CHOSEN.set(takesInstalled(placement));
         }
     }
 
-    /** Whether this process is bound to another build than work on that device takes. */
+    /** Whether this process is already bound to a different build than the placement needs. */
     public static synchronized boolean needsNewProcess(Placement placement) {
         return (LOADED.get() || INSTALLED_CHOSEN.get()) && INSTALLED_CHOSEN.get() != takesInstalled(placement);
     }

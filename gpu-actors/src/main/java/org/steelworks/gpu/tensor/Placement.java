@@ -2,11 +2,11 @@ package org.steelworks.gpu.tensor;
 
 import org.steelworks.core.spec.TrainSpec;
 
-/** Where the tensors of a device lie. */
+/** The location of a device's tensors. */
 public enum Placement {
-    /** The processor: tensors share memory with Java's buffers. */
+    /** The CPU. Tensors share memory with Java's buffers. */
     HOST("cpu"),
-    /** The processor, with memory of its own: what is copied to and from a device is copied here too. For tests. */
+    /** The CPU with separate memory, so that it makes the same copies as a GPU. For tests. */
     HOST_APART("cpu"),
     /** The first NVIDIA device that this process may see. */
     CUDA("cuda");
@@ -17,7 +17,7 @@ public enum Placement {
         this.device = device;
     }
 
-    /** Where a recipe wants its tensors. */
+    /** Returns the placement for a recipe's device. */
     public static Placement of(TrainSpec.Device device) {
         return switch (device) {
             case CPU -> HOST;

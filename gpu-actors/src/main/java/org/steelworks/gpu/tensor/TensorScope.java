@@ -3,7 +3,7 @@ package org.steelworks.gpu.tensor;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Owner of the tensors of one block of code: closes them, newest first, when the block ends, however it ends. */
+/** Owns the tensors of a try-with-resources block and closes them in reverse order when the block exits. */
 public final class TensorScope implements AutoCloseable {
     private final List<DeviceTensor> tensors = new ArrayList<>();
 

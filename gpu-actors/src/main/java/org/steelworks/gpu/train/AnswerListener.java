@@ -2,11 +2,11 @@ package org.steelworks.gpu.train;
 
 import org.steelworks.core.reward.AnsweredPrompt;
 
-/** Told of answers that a run's model writes, while it does; on the device thread, must return at once. */
+/** Receives a run's rollouts as they are produced. It is called on the device thread and must not block. */
 public interface AnswerListener {
-    /** Tells nobody. */
+    /** Ignores all answers. */
     AnswerListener NONE = prompt -> {};
 
-    /** All answers to a prompt are there and judged. */
+    /** Called when all answers to a prompt have been generated and scored. */
     void answered(AnsweredPrompt prompt);
 }

@@ -17,9 +17,10 @@ import org.steelworks.gpu.objective.DpoLoss;
 import org.steelworks.gpu.objective.TokenObjective;
 
 /**
- * Pairs of a better and a worse answer.
+ * Computes DPO micro-batches of chosen and rejected answers.
  *
- * @param start the weights that the run began with; null where the samples say what these think
+ * @param start the run's initial weights, used as the reference model. Null if the samples contain precomputed
+ *     reference log-probabilities.
  */
 record DpoWork(SteelDecoder decoder, RunSetup setup, Supplier<DeviceVectors> start) implements LeafWork {
     @Override
@@ -47,7 +48,7 @@ record DpoWork(SteelDecoder decoder, RunSetup setup, Supplier<DeviceVectors> sta
         return all;
     }
 
-    /** Mean over one micro-batch, without gradients. */
+    /** Computes the mean loss of one micro-batch without gradients. */
     double loss(int[] samples, DeviceVectors weights, BooleanSupplier cancelled) {
         double sum = 0;
         for (int[] pass : passes(samples)) {
@@ -60,8 +61,8 @@ record DpoWork(SteelDecoder decoder, RunSetup setup, Supplier<DeviceVectors> sta
     }
 
     /**
-     * Whether the policy repeats the computation of the stored reference values. Those come from one pass for each pair, because
-     * the bits of a product depend on its number of rows.
+     * Whether the policy must use the same batch shape as the stored reference values. These were computed one pair at
+     * a time, and a matmul's bits depend on its number of rows.
      */
     private boolean matchesStoredReference() {
         return start == null && setup.arithmetic().repeatsReferencePasses();

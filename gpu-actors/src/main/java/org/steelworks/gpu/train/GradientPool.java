@@ -13,9 +13,9 @@ import org.steelworks.gpu.reduce.RootMemory;
 import org.steelworks.gpu.tensor.FlatVectors;
 
 /**
- * Memory of gradients from step to step. Leaves are computed on the device in fp32, and roots are sent from the host. The partial sums
- * between them are on either side. With fp32 sums on the device, a leaf is computed in the memory of a sum. Otherwise all leaves
- * share one gradient. Device thread only.
+ * Reuses gradient buffers across steps. Leaves are computed on the device in fp32, and roots are sent from the host.
+ * Partial sums may be on either side. If they are fp32 and on the device, each leaf is computed directly in a sum
+ * buffer. Otherwise all leaves share one gradient buffer. Device thread only.
  */
 final class GradientPool implements AutoCloseable {
     private final SteelDecoder decoder;
@@ -24,25 +24,28 @@ final class GradientPool implements AutoCloseable {
     private final IntPredicate sumsOnHost;
     /** Whether the device computes in the host's memory. */
     private final boolean shared;
-    /** All sums there are; those a step had no use for are given up at its end. */
+    /** All sum buffers. Those that a step did not use are released at its end. */
     private final List<DeviceVectors> all = new ArrayList<>();
-    /** Taken from the front and given back to the front: the last {@code untouched} were never taken in this step. */
+    /** A stack of free sum buffers. The last {@code untouched} entries have not been used in this step. */
     private final Deque<DeviceVectors> spare = new ArrayDeque<>();
 
     private int untouched;
     /**
-     * Memory that a device of its own memory copies into. It is locked until the run ends, so it is kept for the next
-     * generation that needs as much.
+     * Free host buffers for copies from the device. They stay pinned until the run ends, so they are kept for later
+     * generations.
      */
     private final Deque<FlatVectors> spareHosts = new ArrayDeque<>();
     /** The copies of this step's roots. */
     private final List<FlatVectors> hosts = new ArrayList<>();
 
     private boolean onHost;
-    /** The gradient that all leaves share; null if they are computed in the memory of sums. */
+    /** The gradient buffer shared by all leaves, or null if leaves are computed in sum buffers. */
     private DeviceVectors leaf;
 
-    /** @param sumsOnHost whether a device with memory of its own keeps the sums of so many leaves on the host */
+    /**
+     * @param sumsOnHost decides, from the number of leaves, whether a device with separate memory keeps its sums on the
+     *     host
+     */
     GradientPool(SteelDecoder decoder, RootMemory roots, SumTransfer transfer, IntPredicate sumsOnHost) {
         this.decoder = decoder;
         this.roots = roots;
@@ -51,7 +54,10 @@ final class GradientPool implements AutoCloseable {
         this.shared = decoder.placement().shared();
     }
 
-    /** Takes the memory for one leaf and its root. A CPU also takes that for a second leaf, because new pages are slow. */
+    /**
+     * Preallocates one leaf and its root. On a CPU it also preallocates a second leaf, because touching new pages is
+     * slow.
+     */
     void reserve(int leaves) {
         beginStep(1);
         host(sumFor(takeLeaf()));
@@ -60,7 +66,7 @@ final class GradientPool implements AutoCloseable {
         }
     }
 
-    /** Everything may be written again: whoever was to be sent a root has it. */
+    /** Makes all buffers reusable. The previous step's roots must have been delivered. */
     void beginStep(int leaves) {
         hosts.forEach(spareHosts::push);
         hosts.clear();
@@ -88,7 +94,7 @@ final class GradientPool implements AutoCloseable {
         return leaf != null ? takeSum() : gradient;
     }
 
-    /** Adds a section of a leaf to a sum, or else puts it into the memory that {@link #sumFor} gave. */
+    /** Adds a leaf's section to a sum, or else stores it in the buffer from {@link #sumFor}. */
     void move(DeviceVectors gradient, DeviceVectors sum, int section, boolean adding) {
         if (leaf != null) {
             transfer.move(gradient, sum, section, adding);
@@ -118,14 +124,14 @@ final class GradientPool implements AutoCloseable {
         return spareHosts.isEmpty() ? roots.newGradient(decoder.table()) : spareHosts.pop();
     }
 
-    /** The values of a leaf or a sum are no longer needed in this memory. */
+    /** Returns a leaf's or a sum's buffer to the pool. */
     void giveBack(DeviceVectors gradient) {
         if (gradient != leaf) {
             spare.push(gradient);
         }
     }
 
-    /** Where a sum that is a root is sent from in this step. Call once for each root. */
+    /** Returns the host buffer from which a root is sent in this step. Call it once per root. */
     FlatVectors host(DeviceVectors root) {
         if (onHost) {
             return root.host();
@@ -135,7 +141,7 @@ final class GradientPool implements AutoCloseable {
         return copy;
     }
 
-    /** Gives up the sums that this step did not need. */
+    /** Releases the sum buffers that this step did not use. */
     void endStep() {
         for (; untouched > 0; untouched--) {
             release(spare.removeLast());

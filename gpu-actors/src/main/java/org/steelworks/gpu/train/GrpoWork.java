@@ -30,11 +30,12 @@ import org.steelworks.gpu.objective.GrpoLoss;
 import org.steelworks.gpu.objective.GrpoLoss.Figure;
 
 /**
- * Prompts, to which the model writes answers and learns from what they are worth. The answers to a prompt depend on the weights, the
- * run's seed and the sample's number, so whoever computes the leaf writes the same. Device thread only.
+ * Computes GRPO micro-batches: generates answers to each prompt, scores them and backpropagates the loss. The answers
+ * depend only on the weights, the run's seed and the sample index, so any worker generates the same ones. Device thread
+ * only.
  *
- * @param reference the weights that the run began with; null where the distance from them has no weight
- * @param listener told of answers and of progress
+ * @param reference the run's initial weights, or null if the KL weight is 0
+ * @param listener receives the scored answers
  */
 record GrpoWork(
         SteelDecoder decoder,
@@ -76,7 +77,7 @@ record GrpoWork(
         return all;
     }
 
-    /** Whoever computes asks all the time whether to go on: each time the work has gone on. */
+    /** Wraps a cancel flag so that each poll also counts as device progress. */
     private BooleanSupplier watched(BooleanSupplier cancelled) {
         return () -> {
             DeviceProgress.advance();
@@ -85,10 +86,10 @@ record GrpoWork(
     }
 
     /**
-     * Mean reward of the most likely answers to some prompts.
+     * Returns the mean reward of the greedy answers to some prompts.
      *
-     * @param samples of a micro-batch, one after another
-     * @param weights loaded
+     * @param samples the concatenated samples of a micro-batch
+     * @param weights weights that are already loaded
      */
     double reward(int[] samples, DeviceVectors weights, BooleanSupplier givenUp) {
         BooleanSupplier cancelled = watched(givenUp);
@@ -166,8 +167,8 @@ record GrpoWork(
     }
 
     /**
-     * Whether a group's loss and gradient are zero whatever its tokens. A pass over one token of each answer then stands in for it,
-     * and still writes the gradient and reports its sections.
+     * Whether a group's loss and gradient are zero regardless of its tokens. If so, a pass over one token per answer
+     * replaces it, so that the gradient is still written and the section hooks still run.
      */
     private boolean teachesNothing(double[] rewards) {
         return setup.arithmetic().skipsZeroGradientGroups()
@@ -201,7 +202,7 @@ record GrpoWork(
         return new AnsweredPrompt(number / setup.train().globalBatch() + 1, number, prompt, answers);
     }
 
-    /** How the answers to a prompt are drawn. */
+    /** Returns the sampling settings for each answer to a prompt. */
     private List<Sampling> draws(long number) {
         ObjectiveSpec.Grpo settings = setup.objective().grpo();
         List<Sampling> draws = new ArrayList<>();
@@ -211,7 +212,7 @@ record GrpoWork(
         return draws;
     }
 
-    /** Of the draws of one answer: another one for each answer of each sample. */
+    /** Derives a distinct sampling seed for each answer of each sample. */
     private long seed(long number, int answer) {
         long mixed = setup.train().seed() * 0x9e3779b97f4a7c15L + number;
         mixed = (mixed ^ mixed >>> 31) * 0xbf58476d1ce4e5b9L + answer;

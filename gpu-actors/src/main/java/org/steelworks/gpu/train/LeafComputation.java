@@ -31,9 +31,9 @@ import org.steelworks.gpu.reduce.RootMemory;
 import org.steelworks.gpu.tensor.FlatVectors;
 
 /**
- * Gradients of a range of leaves, summed up to the roots of its largest subtrees: leaves in order, at most one partial
- * sum per level of the tree. The last leaf of a subtree is summed section by section while its backward pass goes on, so
- * that a root can be sent before it is whole. Device thread only.
+ * Computes the gradients of a range of leaves and sums them into the roots of the range's largest subtrees. Leaves run
+ * in order, with at most one live partial sum per tree level. A subtree's last leaf is added section by section during
+ * its backward pass, so that sending a root overlaps with computing it. Device thread only.
  */
 public final class LeafComputation implements AutoCloseable {
     private final DeviceVectors weights;
@@ -46,9 +46,9 @@ public final class LeafComputation implements AutoCloseable {
     private final LeafWork work;
 
     /**
-     * @param pool closed with this computation
-     * @param weights of the run; loaded anew in each step, section by section
-     * @param work what is made of the samples
+     * @param pool the gradient buffers, which are closed with this object
+     * @param weights the run's weights, which are reloaded section by section in each step
+     * @param work computes the loss and gradient of a micro-batch
      */
     LeafComputation(GradientPool pool, DeviceVectors weights, RootMemory roots, RunSetup setup, LeafWork work) {
         this.weights = weights;
@@ -61,19 +61,18 @@ public final class LeafComputation implements AutoCloseable {
         this.work = work;
     }
 
-    /** Takes the memory that any first step needs. */
+    /** Preallocates the memory that every first step needs. */
     void reserve() {
         pool.reserve(train.leaves());
     }
 
     /**
-     * Computes the leaves of {@code range} in order. The own roots of the step before, and its reduced gradient, are
-     * overwritten.
+     * Computes the leaves of {@code range} in order. Overwrites the previous step's local roots and reduced gradient.
      *
-     * @param step from 1
-     * @param tokens of a leaf: its sequences' blocks, one after another
-     * @param listener asked before a section's weights are read, and told of each section of each subtree root once it is
-     *     in {@link RootMemory}
+     * @param step the step number, starting at 1
+     * @param tokens returns the concatenated samples of a leaf
+     * @param listener is called before a section's weights are read, and after each section of a root is stored in
+     *     {@link RootMemory}
      */
     public LeafSums run(
             long step, LeafRange range, IntFunction<int[]> tokens, BooleanSupplier cancelled, RootListener listener) {
@@ -89,9 +88,10 @@ public final class LeafComputation implements AutoCloseable {
     }
 
     /**
-     * Computes one sample by itself. The own roots of the step before, and its reduced gradient, are overwritten.
+     * Computes the loss and gradient norm of one sample. Overwrites the previous step's local roots and reduced
+     * gradient.
      *
-     * @param number of the sample in the run
+     * @param number the sample's index in the run
      */
     SampleScore score(long number, int[] sample, float[] tokenLosses) {
         roots.dropOwn();
@@ -124,9 +124,9 @@ public final class LeafComputation implements AutoCloseable {
     }
 
     /**
-     * One micro-batch without the samples that the run skips. That equals a micro-batch in which they have no targets.
+     * Computes a micro-batch without the samples that the run skips, which is equivalent to masking their targets.
      *
-     * @param first number of its first sample
+     * @param first the index of its first sample
      */
     private MicroBatchLoss microBatch(
             long first, int[] samples, GradientTarget target, SectionListener listener, BooleanSupplier cancelled) {
@@ -148,7 +148,7 @@ public final class LeafComputation implements AutoCloseable {
         return found.targets() == 0 ? new MicroBatchLoss(0, 0, 0, found.figures()) : found;
     }
 
-    /** The listener hears what a pass would tell it, in the same order. */
+    /** Handles a fully skipped micro-batch. Calls the listener in the same order as a real pass. */
     private MicroBatchLoss addNothing(GradientTarget target, SectionListener listener) {
         int sections = ParameterTable.of(setup.model()).sections();
         IntStream.range(0, sections).forEach(listener::beforeForward);
@@ -161,7 +161,7 @@ public final class LeafComputation implements AutoCloseable {
         return new MicroBatchLoss(0, 0, 0);
     }
 
-    /** One micro-batch: the leaf's gradient is complete with that of its last one. */
+    /** Forwards one micro-batch's section hooks. A leaf's gradient is complete only in its last micro-batch. */
     private record Follower(RootListener listener, IntConsumer complete) implements SectionListener {
         @Override
         public void onGradient(int section) {
@@ -184,7 +184,7 @@ public final class LeafComputation implements AutoCloseable {
         private final double[] losses;
         private final long[] targets;
         private double[] all = {};
-        /** Left sums that wait for their right sibling, the deepest first. */
+        /** The partial sums waiting for their right sibling, deepest first. */
         private final Deque<DeviceVectors> waiting = new ArrayDeque<>();
 
         Pass(long step, LeafRange range, IntFunction<int[]> tokens, BooleanSupplier cancelled, RootListener listener) {
@@ -234,10 +234,10 @@ public final class LeafComputation implements AutoCloseable {
         }
 
         /**
-         * Which left sums a leaf completes, from the leaf upwards.
+         * Walks up the tree and collects the waiting partial sums that a leaf completes.
          *
-         * @param sums the left sums are added at its end
-         * @return the wanted root that the leaf completes, or null where its sum has to wait
+         * @param sums receives those sums, bottom-up
+         * @return the root that the leaf completes, or null if its sum must wait for a right sibling
          */
         private LeafTree.Node climb(int leaf, List<DeviceVectors> sums) {
             LeafTree.Node node = new LeafTree.Node(0, leaf);
@@ -296,7 +296,7 @@ public final class LeafComputation implements AutoCloseable {
         }
     }
 
-    /** Frees the gradients of the device; roots of the last step stay as they are. */
+    /** Frees the device gradients. The last step's roots remain valid. */
     @Override
     public void close() {
         pool.close();

@@ -6,14 +6,18 @@ import org.steelworks.gpu.model.GradientTarget;
 import org.steelworks.gpu.model.MicroBatchLoss;
 import org.steelworks.gpu.model.SectionListener;
 
-/** What a run makes of one micro-batch of its samples: loss and gradient. A function of the samples and the weights. */
+/**
+ * Computes the loss and gradient of one micro-batch for a run's objective. The result depends only on the samples and
+ * weights.
+ */
 interface LeafWork {
     /**
-     * Computes.
+     * Runs the forward and backward pass.
      *
-     * @param numbers of the samples in the run; fewer than a micro-batch where some are skipped, but at least one
-     * @param samples one after another
-     * @param target where the gradient goes
+     * @param numbers the samples' indices in the run. There is at least one, but fewer than a micro-batch if some are
+     *     skipped.
+     * @param samples the concatenated samples
+     * @param target the destination of the gradient
      */
     MicroBatchLoss run(
             long[] numbers,

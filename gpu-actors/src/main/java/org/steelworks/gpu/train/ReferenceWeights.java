@@ -24,9 +24,9 @@ import org.steelworks.gpu.tensor.FlatVectors;
 import org.steelworks.gpu.tensor.Placement;
 
 /**
- * Compute weights of the model that a run began with, which never change: one memory for all workers of a machine where there is room.
- * They are the reference of DPO and GRPO, and the frozen base of LoRA. A GPU's worker keeps no copy on the host.
- * Device thread only.
+ * The frozen compute weights of a run's initial model, used as the reference of DPO and GRPO and as the base of LoRA.
+ * The workers of a machine share one copy if shared memory suffices. A GPU worker keeps no host copy. Device thread
+ * only.
  */
 final class ReferenceWeights implements AutoCloseable {
     private final KernelLibrary library;
@@ -45,12 +45,12 @@ final class ReferenceWeights implements AutoCloseable {
         this.memory = memory;
     }
 
-    /** They are there once they are loaded. */
+    /** Returns the weights, or null before {@link #load}. */
     DeviceVectors weights() {
         return device;
     }
 
-    /** Reads them, the first time. */
+    /** Loads the weights on the first call. */
     void load(StateSource ofRun) throws IOException {
         if (device != null) {
             return;

@@ -18,9 +18,9 @@ import org.steelworks.gpu.model.SteelDecoder;
 import org.steelworks.gpu.tensor.DeviceTensor;
 
 /**
- * Generates the answers of several groups in one batch. Each prompt is read once, and a finished answer leaves the batch. So the
- * bits of an answer depend on the others, which a server could not allow, but here the whole batch is part of one leaf. Device
- * thread only.
+ * Generates the answers of several groups in one batch. Each prompt is prefilled once, and finished answers leave the
+ * batch. An answer's bits therefore depend on the other answers. This is still deterministic, because the whole batch
+ * belongs to one leaf. Device thread only.
  */
 final class RolloutBatch implements AutoCloseable {
     private final SteelDecoder decoder;
@@ -103,7 +103,7 @@ final class RolloutBatch implements AutoCloseable {
                 .toList();
     }
 
-    /** Reads a prompt, copies its keys and values to each answer, and draws their first tokens. */
+    /** Prefills a prompt, copies its KV cache to each answer, and samples their first tokens. */
     private List<Row> prefill(Rollouts.Group group, ByteBuffer logits) {
         int first = open.size();
         group.draws().forEach(sampling -> open.add(new Row(group.prompt(), sampling)));

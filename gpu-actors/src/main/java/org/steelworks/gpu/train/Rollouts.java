@@ -31,7 +31,10 @@ import org.steelworks.gpu.vector.PackedAdapter;
 import org.steelworks.gpu.vector.PackedWeights;
 import org.steelworks.gpu.vector.VectorModel;
 
-/** Generates the answers to the prompts of a micro-batch, as the run's arithmetic prescribes. Device thread only. */
+/**
+ * Generates the answers to a micro-batch's prompts. The run's arithmetic version selects the batching. Device thread
+ * only.
+ */
 final class Rollouts implements AutoCloseable {
 
     /** A prompt, and how each of its answers is sampled. */
@@ -44,7 +47,7 @@ final class Rollouts implements AutoCloseable {
     private PackedWeights packed;
 
     private VectorModel model;
-    /** Of the weights that were packed. */
+    /** The digest of the currently packed weights. */
     private Digest128 packedDigest;
 
     Rollouts(SteelDecoder decoder, RunSetup setup, int threads) {
@@ -61,7 +64,7 @@ final class Rollouts implements AutoCloseable {
     List<List<Answer>> generate(
             List<Group> groups, DeviceVectors weights, Set<Integer> ends, BooleanSupplier cancelled) {
         if (!setup.arithmetic().batchesRollouts()) {
-            // each answer reads the prompt itself, and the batch keeps its rows when answers end
+            // each answer prefills the prompt separately, and the batch size stays fixed when answers finish
             return groups.stream()
                     .map(group -> inBatch(new TorchDecoder(decoder, weights, 0), List.of(group), ends, cancelled)
                             .get(0))
@@ -83,7 +86,9 @@ final class Rollouts implements AutoCloseable {
         return answers;
     }
 
-    /** Packs the weights if they have changed. They also arrive from other workers, so only their digest tells. */
+    /**
+     * Repacks the weights if they have changed. It compares digests, because other workers can update the weights too.
+     */
     private VectorModel model(DeviceVectors weights) {
         DigestStream stream = new DigestStream();
         weights.host().buffers().forEach(stream::put);
@@ -150,7 +155,7 @@ final class Rollouts implements AutoCloseable {
         }
     }
 
-    /** An answer while it is written. */
+    /** Collects the tokens of one answer. */
     private static final class Written implements WritingListener {
         private final IntStream.Builder ids = IntStream.builder();
         private boolean ended;

@@ -2,15 +2,14 @@ package org.steelworks.gpu.train;
 
 import org.steelworks.core.leaf.LeafTree;
 
-/** Follows the computation of leaves, on the device thread. */
+/** Per-section hooks for the computation of leaves. Called on the device thread. */
 @FunctionalInterface
 public interface RootListener {
-    /** No one listens. */
+    /** Does nothing. */
     RootListener NONE = (root, section) -> {};
 
     /**
-     * The gradients of one section of a subtree root are complete. A root's sections come in the order head, last layer ..
-     * first layer, embedding.
+     * Called when one section of a subtree root is complete. The order is head, layers from last to first, embedding.
      */
     void onRoot(LeafTree.Node root, int section);
 

@@ -58,7 +58,10 @@ import org.steelworks.gpu.tensor.GpuProbe;
 import org.steelworks.gpu.tensor.HostPages;
 import org.steelworks.gpu.tensor.Placement;
 
-/** All that the device does in one run, step by step; every method but the accessors is for the device thread. */
+/**
+ * A worker's compute state and operations for one run. All methods except the accessors must be called on the device
+ * thread.
+ */
 public final class RunDevice implements AutoCloseable {
     /** Fraction of the state that a snapshot may keep as copies. Beyond that, optimizer updates wait for the disk. */
     private static final double SNAPSHOT_POOL = 0.05;
@@ -81,12 +84,12 @@ public final class RunDevice implements AutoCloseable {
     private final int ignoreIndex;
     /** Whether samples are rows of marked tokens. */
     private final boolean rows;
-    /** The weights that the run began with, where each step compares with them or adapts them; else null. */
+    /** The run's initial weights if it needs a reference model or a LoRA base, otherwise null. */
     private final ReferenceWeights reference;
-    /** Where the run learns from pairs; else null. */
+    /** Null unless the objective is DPO. */
     private DpoWork pairs;
 
-    /** Null where the model writes no answers. */
+    /** Null unless the objective is GRPO. */
     private GrpoWork answers;
 
     private final RewardFunction judge;
@@ -100,10 +103,10 @@ public final class RunDevice implements AutoCloseable {
     private KernelLibrary owned;
 
     /**
-     * A run on the device that its recipe names; see {@link #RunDevice the constructor}.
+     * Opens a run on the device named in its recipe. See {@link #RunDevice the constructor}.
      *
-     * @param host kernels of the processor; the caller closes them
-     * @throws DeviceMissingException when there is no such device here, or it cannot compute this run
+     * @param host the CPU kernels, which the caller closes
+     * @throws DeviceMissingException if the device is missing or cannot compute this run
      */
     public static RunDevice open(
             KernelLibrary host, RunSetup setup, StateSource source, BufferSource gradients, RewardFunction judge) {
@@ -140,12 +143,12 @@ public final class RunDevice implements AutoCloseable {
     }
 
     /**
-     * Allocates the run's memory and loads nothing.
+     * Allocates the run's memory without loading any state.
      *
-     * @param host kernels of the processor, for what happens to the state of a run and its gradients
-     * @param compute kernels of the recipe's device, for forward and backward passes; may be the same
-     * @param gradients source of the memory of gradients, which are sent to others, and of what workers of a machine have in common
-     * @param judge of the answers that the model writes, closed with the device; null where it writes none
+     * @param host the CPU kernels, for the optimizer and gradient conversion
+     * @param compute the kernels for forward and backward passes, which may be {@code host}
+     * @param gradients allocates the gradients sent to peers and the memory shared by a machine's workers
+     * @param judge the reward function, which is closed with this object, or null if the run has no rollouts
      */
     public RunDevice(
             KernelLibrary host,
@@ -252,7 +255,7 @@ public final class RunDevice implements AutoCloseable {
         return answers;
     }
 
-    /** Who is told of the answers that the model writes; any thread. */
+    /** Sets the listener for rollouts. Thread-safe. */
     public void listen(AnswerListener to) {
         this.listener = to;
     }
@@ -277,12 +280,12 @@ public final class RunDevice implements AutoCloseable {
         return fingerprint;
     }
 
-    /** FLOP/s that the device can do at most, measured; see {@link GemmRate}. */
+    /** Measures the device's peak FLOP/s. See {@link GemmRate}. */
     public double peakFlops() {
         return GemmRate.measure(compute, precision, System::nanoTime);
     }
 
-    /** Takes memory of gradients before the first step, in which others may wait for this worker. */
+    /** Preallocates gradient memory, so that other workers do not wait for it during the first step. */
     public void reserve() {
         leaves.reserve();
     }
@@ -296,11 +299,11 @@ public final class RunDevice implements AutoCloseable {
     }
 
     /**
-     * Mean cross-entropy of the current weights on one micro-batch of a validation set: every target counts, as in the
-     * original, and neither z-loss nor label smoothing is in it. Of pairs the loss that the run has; where answers are rewarded,
-     * their mean reward.
+     * Evaluates the current weights on one validation micro-batch. For pretraining and SFT, returns the mean
+     * cross-entropy over all targets, as in Steel-LLM, without z-loss or label smoothing. For DPO, returns the training
+     * loss, and for GRPO the mean reward.
      *
-     * @param blocks its sequences' blocks, one after another
+     * @param blocks the concatenated samples
      */
     public double validationLoss(int[] blocks, BooleanSupplier cancelled) {
         loadReference();
@@ -320,9 +323,9 @@ public final class RunDevice implements AutoCloseable {
     }
 
     /**
-     * Computes one sample by itself and changes no weight. The gradient of the last step is lost.
+     * Scores one sample without changing the weights. Overwrites the last step's gradient.
      *
-     * @param number of the sample in the run
+     * @param number the sample's index in the run
      */
     public SampleScore score(long number, int[] sample) {
         reduced.drop();
@@ -350,7 +353,10 @@ public final class RunDevice implements AutoCloseable {
         return losses;
     }
 
-    /** A member that joins has its weights from others, and never asks for those of the beginning. */
+    /**
+     * Loads the reference weights on first use. A joining member gets its state from peers and never loads the initial
+     * base.
+     */
     private void loadReference() {
         if (reference != null) {
             try {
@@ -375,10 +381,11 @@ public final class RunDevice implements AutoCloseable {
     }
 
     /**
-     * Updates buckets by a decision; a skipped step changes nothing.
+     * Applies a step's decision to the buckets. A skipped step changes nothing.
      *
-     * @param updated told of each bucket that is not lost, as soon as its compute weights are in place
-     * @return buckets whose reduced gradients were gone before they were read: their state means nothing any more
+     * @param updated is called for each valid bucket as soon as its compute weights are ready
+     * @return the buckets whose reduced gradients were invalidated before they were fully read. Their state is
+     *     undefined.
      */
     public BitSet apply(Decision decision, int[] buckets, IntConsumer updated) throws InterruptedException {
         weights.stale();
@@ -404,7 +411,7 @@ public final class RunDevice implements AutoCloseable {
         return lost;
     }
 
-    /** Makes the compute weights of a bucket from its master weights, where they are apart. */
+    /** Refreshes a bucket's bf16 compute weights from its master weights, if it has a separate copy. */
     private void narrow(int bucket) {
         if (memory.narrowed(bucket)) {
             narrowing.narrow(memory.computeWeight(bucket), memory.weight(bucket));
@@ -420,12 +427,12 @@ public final class RunDevice implements AutoCloseable {
         return digests;
     }
 
-    /** Peers may replace compute weights in host memory: a GPU copies them again before it next uses them. */
+    /** Makes a GPU reload the compute weights before their next use, because peers may replace them in host memory. */
     public void invalidateWeights() {
         weights.stale();
     }
 
-    /** Fills a bucket from a base: its whole state, or its compute weights alone. */
+    /** Loads a bucket's full state, or only its compute weights, from a base. */
     public void load(Base base, int bucket, boolean state) throws IOException {
         weights.stale();
         Bucket range = memory.buckets().bucket(bucket);

@@ -1,11 +1,12 @@
 package org.steelworks.gpu.train;
 
 /**
- * What one sample alone gives with the current weights.
+ * The loss and gradient norm of a single sample under the current weights.
  *
- * @param loss the mean over its targets; 0 without any
- * @param gradientNorm of that mean
- * @param tokenLosses the cross-entropy at each of the sample's numbers; 0 where a token is not learnt, and for all of a GRPO prompt
+ * @param loss the mean over its targets, or 0 without targets
+ * @param gradientNorm the norm of that mean's gradient
+ * @param tokenLosses the cross-entropy at each index of the sample. It is 0 for masked tokens and for all of a GRPO
+ *     prompt.
  */
 @SuppressWarnings("ArrayRecordComponent")
 public record SampleScore(double loss, double gradientNorm, float[] tokenLosses) {}

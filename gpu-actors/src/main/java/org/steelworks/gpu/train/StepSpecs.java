@@ -8,7 +8,7 @@ import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.core.step.StepSpec;
 import org.steelworks.gpu.optim.LearningRateSchedule;
 
-/** The arithmetic of a run's steps from its recipe: the same for a member of a cluster and for a replay. */
+/** Builds a run's {@link StepSpec} from its recipe, identically for cluster members and replays. */
 public final class StepSpecs {
     private StepSpecs() {}
 

@@ -10,7 +10,7 @@ import org.steelworks.gpu.model.SectionListener;
 import org.steelworks.gpu.model.SteelDecoder;
 import org.steelworks.gpu.objective.CausalLmLoss;
 
-/** The next token: of plain text, or of what is learnt of examples. */
+/** Computes the next-token loss and gradient for pretraining and SFT. */
 record TokenWork(SteelDecoder decoder, RunSetup setup, CausalLmLoss loss) implements LeafWork {
     @Override
     public MicroBatchLoss run(
@@ -25,7 +25,7 @@ record TokenWork(SteelDecoder decoder, RunSetup setup, CausalLmLoss loss) implem
         MicroBatch rows = examples
                 ? MicroBatch.ofRows(samples, batch)
                 : MicroBatch.ofBlocks(samples, batch, setup.sequenceLength());
-        // runs without an adapter keep the padding, on which the bits of their stored steps depend
+        // runs without an adapter keep their padding, so that their stored steps stay bit-exact
         if (examples && setup.model().hasLora() && !decoder.mixesPositions()) {
             rows = rows.joined();
         }

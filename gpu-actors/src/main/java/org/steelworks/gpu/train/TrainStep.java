@@ -17,8 +17,8 @@ import org.steelworks.core.step.StepSpec;
 import org.steelworks.gpu.reduce.BucketReducer;
 
 /**
- * A training step by one worker, without a cluster: what every cluster computes, on one page. Used to verify a ledger
- * against a replay. Device thread only.
+ * A single-worker training step with the same results as any cluster. Used to verify a ledger by replay. Device thread
+ * only.
  */
 public final class TrainStep {
     private final RunDevice device;
@@ -43,10 +43,10 @@ public final class TrainStep {
     }
 
     /**
-     * Computes and applies one step; the update of a step that is not finite is left out.
+     * Computes and applies one step. A non-finite step is not applied.
      *
-     * @param appliedBefore AdamW's step count before it
-     * @param tokens of a leaf
+     * @param appliedBefore AdamW's step count before this step
+     * @param tokens returns the tokens of a leaf
      */
     public Decision run(long step, long appliedBefore, IntFunction<int[]> tokens) throws InterruptedException {
         LeafRange all = new LeafRange(0, spec.leaves());

@@ -1,6 +1,6 @@
 package org.steelworks.gpu.vector;
 
-/** Rows of numbers that a pass reuses. A row is padded to whole panels. */
+/** A reusable buffer of activation rows. Each row is padded to whole panels. */
 final class Activations {
     final int width;
     final int stride;
@@ -11,7 +11,7 @@ final class Activations {
         this.stride = PackedMatrix.padded(this.width);
     }
 
-    /** Makes room. The values are undefined afterwards. */
+    /** Ensures capacity for the rows. The values are undefined afterwards. */
     void reserve(int rows) {
         if (values.length < rows * stride) {
             values = new float[rows * stride];

@@ -15,9 +15,8 @@ final class ComputeThreads implements AutoCloseable {
     private static final long SPIN_NS = TimeUnit.MILLISECONDS.toNanos(2);
     private static final int SPINS_PER_YIELD = 256;
 
-    /** One task. */
     interface Task {
-        /** @param thread from 0; no two tasks run with the same number at once */
+        /** @param thread the thread's index from 0, which is unique among concurrently running tasks */
         void run(int index, int thread);
     }
 

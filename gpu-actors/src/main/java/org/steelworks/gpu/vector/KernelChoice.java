@@ -32,7 +32,10 @@ public final class KernelChoice {
     private static final int MAX_ROUNDS = 4000;
 
     private static final int CALLS_PER_ROUND = 100;
-    /** Rounds after which the compiler has certainly been asked, and needs the core more than further calls do. */
+    /**
+     * By this many rounds, compilation has been requested. The warm-up then sleeps between rounds to leave the core to
+     * the compiler.
+     */
     private static final int BUSY_ROUNDS = 200;
 
     private static final ExecutorService WARMER = Executors.newSingleThreadExecutor(Daemons.named("steel-warm-up"));
@@ -55,7 +58,7 @@ public final class KernelChoice {
                 .getValue();
     }
 
-    /** Never waits. The first call for a format starts its warm-up. */
+    /** Returns the best kernels available without waiting. The first call for a format starts its warm-up. */
     static Kernels now(WeightFormat format) {
         return vector(format).getNow(new ScalarKernels(format));
     }
@@ -129,7 +132,9 @@ public final class KernelChoice {
         }
     }
 
-    /** Calls a kernel for a round. Compiled code keeps its vectors in registers, and all other code allocates them. */
+    /**
+     * Calls a kernel for one round and checks whether it allocated. Only C2-compiled code keeps vectors in registers.
+     */
     private static boolean isCompiled(IntConsumer kernel) {
         com.sun.management.ThreadMXBean threads = (com.sun.management.ThreadMXBean) ManagementFactory.getThreadMXBean();
         long before = threads.getCurrentThreadAllocatedBytes();

@@ -5,7 +5,7 @@ package org.steelworks.gpu.vector;
  * fused multiply-adds over the inputs in order, and starts from the value that is already in {@code y}.
  */
 interface Kernels {
-    /** Outputs of a panel. */
+    /** The number of outputs in a panel. */
     int PANEL = 64;
 
     /** At this distance below 0, {@link #exp} gives exactly 0. */
@@ -18,10 +18,10 @@ interface Kernels {
     float LN2_HIGH = 0x1.62e4p-1f;
     float LN2_LOW = 0x1.7f7d1cp-20f;
 
-    /** Numbers in a vector register. */
+    /** The number of floats in a vector register. */
     int lanes();
 
-    /** The most rows that {@link #tile} takes. */
+    /** The maximum number of rows for {@link #tile}. */
     int tileRows();
 
     /** Multiplies up to {@link #tileRows} rows with the panel that starts at word {@code at}. */

@@ -5,10 +5,10 @@ import java.util.Arrays;
 
 /** A weight matrix in panels on the heap. Any thread may multiply with it, but not while it is filled. */
 final class PackedMatrix {
-    /** Rows of one task. Their inputs stay in the CPU's second-level cache. */
+    /** The number of rows per task, chosen so that their inputs stay in the L2 cache. */
     private static final int BLOCK_ROWS = 32;
 
-    /** Gives the weights of some outputs, row after row. */
+    /** Supplies the weights of a range of outputs in row-major order. */
     interface Rows {
         void read(int first, int count, float[] into) throws IOException;
     }
@@ -16,12 +16,12 @@ final class PackedMatrix {
     final int outputs;
     final int inputs;
     private final int[][] panels;
-    /** Of each output; null unless the format is int8. */
+    /** The quantization scale of each output, or null unless the format is int8. */
     private final float[] scales;
 
     private WeightFormat format;
 
-    /** @param int8 whether weights are rounded to 8 bits; otherwise they lose nothing */
+    /** @param int8 whether to quantize the weights to 8 bits. Otherwise packing is lossless. */
     PackedMatrix(int outputs, int inputs, boolean int8) {
         this.outputs = outputs;
         this.inputs = inputs;
@@ -40,9 +40,9 @@ final class PackedMatrix {
     }
 
     /**
-     * Reads all weights, each once and in order. The matrix changes to fp32 at the first weight that bf16 cannot hold.
+     * Reads all weights once, in order. The matrix switches to fp32 at the first weight that bf16 cannot represent.
      *
-     * @param rows room for the weights of one panel
+     * @param rows a scratch buffer for the weights of one panel
      */
     void fill(Rows source, float[] rows) throws IOException {
         for (int p = 0; p < panels.length; p++) {
@@ -95,7 +95,7 @@ final class PackedMatrix {
         }
     }
 
-    /** Copies the weights of one output: an embedding. */
+    /** Copies the weights of one output, as an embedding lookup. */
     void row(int output, float[] into, int at) {
         int[] panel = panels[output / Kernels.PANEL];
         float scale = scales == null ? 1 : scales[output];
@@ -104,7 +104,7 @@ final class PackedMatrix {
         }
     }
 
-    /** Into how many independent tasks a product is divided. */
+    /** The number of independent tasks in a matmul with this many rows. */
     int tasks(int rows) {
         return rows == 1 ? (panels.length + 1) / 2 : panels.length * ((rows + BLOCK_ROWS - 1) / BLOCK_ROWS);
     }

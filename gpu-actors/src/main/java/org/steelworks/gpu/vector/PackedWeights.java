@@ -55,7 +55,8 @@ public final class PackedWeights {
     /**
      * Allocates nothing large before {@link #fill}.
      *
-     * @param int8 whether matrices are rounded to 8 bits; otherwise each is bf16 if that loses nothing, and else fp32
+     * @param int8 whether to quantize matrices to 8 bits. Otherwise each is stored in bf16 if that is lossless, or else
+     *     in fp32.
      */
     public PackedWeights(ParameterTable table, boolean int8) {
         this.table = table;

@@ -5,7 +5,7 @@ import org.steelworks.core.spec.AttentionSpec;
 
 /** Causal attention of a few neighbouring tokens over a {@link PagedCache}. Each thread has its own, because it keeps scratch memory. */
 final class PagedAttention {
-    /** Tokens that read a page together. */
+    /** The number of query tokens processed together. */
     static final int TOKENS = 4;
 
     private final int headSize;
@@ -28,10 +28,10 @@ final class PagedAttention {
     }
 
     /**
-     * Replaces the queries that use one key head with their results.
+     * Replaces the queries of one KV head's group with their attention outputs.
      *
-     * @param position of the first token; the cache has the keys and values of all of them
-     * @param at where the first token's row begins in {@code heads}
+     * @param position the first token's position. The cache must already hold the keys and values of all the tokens.
+     * @param at the offset of the first token's row in {@code heads}
      */
     void attend(PagedCache cache, int layer, int keyHead, int position, int tokens, float[] heads, int at, int stride) {
         Kernels kernels = KernelChoice.now(WeightFormat.FP32);

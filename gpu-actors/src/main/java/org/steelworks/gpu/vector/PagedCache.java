@@ -14,7 +14,7 @@ public final class PagedCache {
 
     private final ModelSpec spec;
     private final int headSize;
-    /** By layer. */
+    /** Each page holds one array per layer. */
     private final List<int[][]> pages = new ArrayList<>();
 
     private int[] tokens = new int[PAGE];
@@ -69,7 +69,7 @@ public final class PagedCache {
         }
     }
 
-    /** Counts positions whose keys and values are stored in all layers. */
+    /** Commits tokens whose keys and values have been stored in all layers. */
     void append(int[] ids) {
         if (length + ids.length > tokens.length) {
             tokens = Arrays.copyOf(tokens, 2 * (length + ids.length));
@@ -92,12 +92,12 @@ public final class PagedCache {
         return pages.get(page)[layer];
     }
 
-    /** The panel whose inputs are a key's elements, and whose outputs are positions. */
+    /** The offset of a head's key panel, whose inputs are key elements and whose outputs are positions. */
     int keysAt(int head) {
         return head * headWords(headSize);
     }
 
-    /** A panel whose inputs are positions, and whose outputs are 64 elements of a value. */
+    /** The offset of a value panel, whose inputs are positions and whose outputs are 64 value elements. */
     int valuesAt(int head, int panel) {
         return keysAt(head) + PAGE * (headSize + panel * Kernels.PANEL);
     }

@@ -1,6 +1,6 @@
 package org.steelworks.gpu.vector;
 
-/** The kernels as plain loops: the reference, and what runs until the JIT compiler has compiled the vector kernels. */
+/** The kernels as plain loops. They are the reference, and run until the JIT has compiled the vector kernels. */
 record ScalarKernels(WeightFormat format) implements Kernels {
     @Override
     public int lanes() {
@@ -26,7 +26,7 @@ record ScalarKernels(WeightFormat format) implements Kernels {
         }
     }
 
-    /** Four chains at a time, because each addition waits for the one before it. */
+    /** Interleaves four FMA chains to hide their latency. */
     private void row(int[] panel, int at, int inputs, float[] x, int x0, float[] y, int y0) {
         int words = format.words;
         for (int lane = 0; lane < 16; lane++) {

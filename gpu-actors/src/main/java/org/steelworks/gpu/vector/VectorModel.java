@@ -19,20 +19,20 @@ import org.steelworks.gpu.model.RotaryFrequencies;
  * One caller at a time.
  */
 public final class VectorModel implements AutoCloseable {
-    /** The most rows of logits that exist at a time. */
+    /** The maximum number of logit rows materialized at a time. */
     private static final int LOGIT_ROWS = 32;
 
     /** New tokens of a sequence. A pass has at most one part of each sequence. */
     public record Part(PagedCache cache, int[] ids) {}
 
     /**
-     * A matrix, and where its product goes.
+     * A linear layer and its output buffer.
      *
-     * @param adapter null where it has none
+     * @param adapter the layer's LoRA matrices, or null
      */
     private record Linear(PackedMatrix weight, float[] bias, Activations out, PackedAdapter.LowRank adapter) {}
 
-    /** One product of a parallel step. */
+    /** One matmul of a parallel step. */
     private record Product(PackedMatrix weight, Activations in, Activations out) {}
 
     private record Layer(
@@ -68,7 +68,7 @@ public final class VectorModel implements AutoCloseable {
     /** Cosines, then sines. */
     private final Activations rotation;
 
-    /** The products with an adapter's A, by where the linear layer's result goes. */
+    /** The buffers for the outputs of LoRA's A matrices, keyed by the linear layer's output buffer. */
     private final Map<Activations, Activations> lowRank = new IdentityHashMap<>();
 
     private final PackedAdapter adapter;
@@ -126,8 +126,9 @@ public final class VectorModel implements AutoCloseable {
     }
 
     /**
-     * Appends tokens to their caches. Their rows, part after part, can then be given to {@link #logits}. Memory grows with the
-     * number of tokens, so long prompts should come in parts. A cancelled pass leaves the caches as they were.
+     * Runs the forward pass on new tokens and appends them to their caches. Rows are numbered consecutively across the
+     * parts for {@link #logits}. Memory grows with the number of tokens, so long prompts should be chunked. A cancelled
+     * pass leaves the caches unchanged.
      */
     public void read(List<Part> parts, BooleanSupplier cancelled) {
         int rows = parts.stream().mapToInt(part -> part.ids.length).sum();
@@ -200,7 +201,7 @@ public final class VectorModel implements AutoCloseable {
         multiply(query, rows, List.of(layer.output));
     }
 
-    /** Finishes the queries, keys and values of some rows, and stores the keys and values. */
+    /** Applies bias, QK-norm and RoPE to a span's projections, and caches its keys and values. */
     private void storeHeads(int number, Span span) {
         Layer layer = layers.get(number);
         for (int row = span.row; row < span.row + span.tokens; row++) {
@@ -216,7 +217,7 @@ public final class VectorModel implements AutoCloseable {
         }
     }
 
-    /** @param gain of the heads' own norm; null if the model has none */
+    /** @param gain the QK-norm weight, or null if the model has none */
     private void rotate(Activations heads, int row, float[] gain) {
         float[] x = heads.values;
         int half = frequencies.length;
@@ -267,7 +268,10 @@ public final class VectorModel implements AutoCloseable {
                 hidden.values, row * hidden.stride, gain, spec.rmsNormEps(), normed.values, toRow * normed.stride);
     }
 
-    /** Products of one input, without their biases. An adapter's B continues the chains of its frozen matrix. */
+    /**
+     * Applies linear layers to one input, without their biases. An adapter's B accumulates into the frozen matrix's
+     * output.
+     */
     private void multiply(Activations x, int rows, List<Linear> linears) {
         List<Product> first = new ArrayList<>();
         List<Product> second = new ArrayList<>();
@@ -305,7 +309,10 @@ public final class VectorModel implements AutoCloseable {
         });
     }
 
-    /** Gives the logits after rows {@code from} to {@code to} of the last pass, with their row, in order. Each array is new. */
+    /**
+     * Passes the logits and index of rows {@code [from, to)} of the last pass to {@code each}, in order. Each array is
+     * new.
+     */
     public void logits(int from, int to, ObjIntConsumer<float[]> each) {
         float[] gain = weights.vector("model.norm.weight");
         for (int first = from; first < to; first += LOGIT_ROWS) {

@@ -17,7 +17,7 @@ public enum WeightFormat {
     /** The value of one step of a word's top byte. */
     static final float INT8_STEP = 0x1p24f;
 
-    /** For each input of a panel. */
+    /** The number of 32-bit words per input in a panel. */
     final int words;
 
     WeightFormat(int words) {
@@ -29,7 +29,7 @@ public enum WeightFormat {
         return words * Integer.BYTES / Kernels.PANEL;
     }
 
-    /** @param word of the input and the lane */
+    /** @param word the index of the word for the input and lane */
     float weight(int[] panel, int word, int quarter) {
         if (this == FP32) {
             return Float.intBitsToFloat(panel[word + 16 * quarter]);

@@ -8,21 +8,21 @@ import org.agrona.concurrent.IdleStrategy;
 import org.agrona.concurrent.ManyToOneConcurrentArrayQueue;
 
 /**
- * The thread on which the data plane and the step machine live. Others hand it tasks; between tasks it polls, and idles
- * when there is nothing to do.
+ * The event loop that runs the data plane and the step machine. It executes tasks from other threads, polls between
+ * them, and idles when there is no work.
  */
 final class AgentLoop implements AutoCloseable {
-    /** What the loop drives. */
+    /** The polling work of the loop. */
     interface Duty {
-        /** Does what there is to do now; returns 0 for nothing. */
+        /** Does the pending work and returns its amount, or 0 if there was none. */
         int doWork(long nowNs);
 
-        /** The last call, on the loop's thread, whatever ended the loop; tasks that still wait do not run any more. */
+        /** Called on the loop's thread when the loop ends for any reason. Queued tasks no longer run. */
         void close();
     }
 
     private static final int TASKS = 1 << 14;
-    /** Longer than a snapshot thread is waited for. */
+    /** Longer than the timeout for closing the snapshot thread. */
     private static final long CLOSE_SECONDS = 15;
 
     private final ManyToOneConcurrentArrayQueue<Runnable> tasks = new ManyToOneConcurrentArrayQueue<>(TASKS);

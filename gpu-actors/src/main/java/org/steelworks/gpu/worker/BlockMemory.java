@@ -7,7 +7,7 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import org.steelworks.core.leaf.LeafRange;
 
-/** Tokens that have arrived, by step and leaf; bounded by the steps asked for ahead. */
+/** Stores received tokens by step and leaf. Its size is bounded by the prefetch window. */
 final class BlockMemory {
     private record Place(long step, int leaf) {}
 
@@ -23,7 +23,7 @@ final class BlockMemory {
         this.leafTokens = leafTokens;
     }
 
-    /** What is wanted from now on; the rest is let go. Agent thread. */
+    /** Sets the window of steps and leaves, and drops everything outside it. Agent thread only. */
     void want(long firstStep, long lastStep, LeafRange range) {
         first = firstStep;
         last = lastStep;
@@ -40,7 +40,7 @@ final class BlockMemory {
         return present.containsKey(new Place(step, leaf));
     }
 
-    /** Where the tokens of a leaf go, or null where they are not wanted (any more). */
+    /** Returns the receive buffer for a leaf's tokens, or null if they are not needed or have the wrong size. */
     ByteBuffer destination(long step, int leaf, int bytes) {
         Place place = new Place(step, leaf);
         if (!wanted(place) || present.containsKey(place) || bytes != leafTokens * Integer.BYTES) {
@@ -50,7 +50,7 @@ final class BlockMemory {
                 place, p -> ByteBuffer.allocateDirect(bytes).order(ByteOrder.LITTLE_ENDIAN));
     }
 
-    /** All tokens of a leaf are there; false where they are not wanted any more. */
+    /** Marks a leaf's tokens as fully received. Returns false if they are no longer needed. */
     boolean complete(long step, int leaf) {
         Place place = new Place(step, leaf);
         ByteBuffer bytes = arriving.remove(place);
@@ -63,7 +63,7 @@ final class BlockMemory {
         return true;
     }
 
-    /** Tokens of a leaf, or null where they are not in memory; any thread. */
+    /** Returns a leaf's tokens, or null if they are not in memory. Thread-safe. */
     int[] find(long step, int leaf) {
         return present.get(new Place(step, leaf));
     }

@@ -2,7 +2,7 @@ package org.steelworks.gpu.worker;
 
 import org.steelworks.core.protocol.WorkerProtocol;
 
-/** How a run's engine speaks to its coordinator; any thread. */
+/** Sends messages from a worker to its coordinator. Thread-safe. */
 @FunctionalInterface
 public interface CoordinatorLink {
     void say(WorkerProtocol.FromWorker message);

@@ -7,7 +7,9 @@ import org.steelworks.core.generation.Base;
 import org.steelworks.gpu.kernel.DeviceProgress;
 import org.steelworks.gpu.state.StateSource;
 
-/** Counts each bucket that is read as progress of the device thread. The reference model is read within a single operation. */
+/**
+ * Counts each bucket read as device progress, because the whole reference model is loaded within a single operation.
+ */
 record CountedSource(StateSource source) implements StateSource {
     @Override
     public void read(Base base, Bucket bucket, ByteBuffer weights, ByteBuffer moment, ByteBuffer square)

@@ -58,7 +58,7 @@ final class DeviceTasks {
                 return thread;
             });
 
-    /** Of the current computation; null if sums wait for the device thread. */
+    /** The current computation's window for overlapped sums, or null if sums run on the device thread. */
     private SumWindow window;
 
     private ValidationRun validation;
@@ -155,7 +155,7 @@ final class DeviceTasks {
                                 leaf -> tokens(ticket, step, leaf),
                                 () -> computeTicket.get() != ticket,
                                 listener);
-                        // before the remaining sums, which do not count towards this member's speed
+                        // reported before the remaining sums, which do not count towards this member's speed
                         agent.accept(() -> machine.onLeavesDone(generation, step, done, System.nanoTime()));
                         return done;
                     } finally {
@@ -186,7 +186,10 @@ final class DeviceTasks {
         }
     }
 
-    /** A new generation gives up the blocks of the one before, while this thread may still be at its leaves. */
+    /**
+     * Returns a leaf's tokens. A new generation may have dropped them while this thread was still computing, which
+     * counts as cancellation.
+     */
     private int[] tokens(long ticket, long step, int leaf) {
         int[] tokens = blocks.find(step, leaf);
         if (computeTicket.get() != ticket) {
@@ -282,7 +285,7 @@ final class DeviceTasks {
                 digests -> machine.onDigested(generation, step, digests, System.nanoTime()));
     }
 
-    /** A member may reach a new base without any load or update of its own. */
+    /** Invalidates the device's weights, since a member can reach a new base without a local load or update. */
     void invalidateWeights() {
         onDevice(Activity.LOADING, "invalidate weights", Executors.callable(work::invalidateWeights), done -> {});
     }

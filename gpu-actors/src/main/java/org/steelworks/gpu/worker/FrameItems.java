@@ -11,7 +11,7 @@ import org.steelworks.core.step.ItemKind;
 import org.steelworks.core.step.LeafSums;
 import org.steelworks.core.step.Prepared;
 
-/** Between what the step machine speaks of and what frames carry. */
+/** Converts between the step machine's items and data plane frames. */
 final class FrameItems {
     private FrameItems() {}
 
@@ -25,7 +25,7 @@ final class FrameItems {
         };
     }
 
-    /** The item a frame carries, or null where it is none of a member. */
+    /** Returns the item in a frame, or null for block, credit and missing frames. */
     static Item item(FrameKey key) {
         ItemKind kind = kind(key.kind());
         return kind == null ? null : new Item(kind, key.step(), key.bucket(), key.nodeLevel(), key.nodeIndex());

@@ -5,17 +5,27 @@ import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
 
 /**
- * Whether the data plane between this member and the machine that feeds its run works at all. A firewall may let the control
- * link through and nothing else: the member would be taken in, complained about and started again for ever. The feed is asked
- * whether it lives by others, so its silence here is the network's. A member whose links worked once is left to overdue steps:
- * it has state. Streams that are missing for lack of shared memory always count. Knows no clock and no network; one thread.
+ * Detects a blocked data plane between this member and the run's feed. If a firewall allows only the control link, the
+ * member would otherwise be admitted, reported and restarted forever.
+ *
+ * <p>The feed's liveness is checked elsewhere, so silence here indicates a network problem. Once the links have worked,
+ * the member holds state and the step timeouts handle it instead. Streams that are missing for lack of shared memory
+ * are always reported.
+ *
+ * <p>This class uses no clock or network itself. Not thread-safe.
  */
 final class LinkWatch {
-    /** A stream is open within a fraction of a second; on an overloaded machine more than 15 s were seen. */
+    /**
+     * The timeout for opening a stream. It normally takes under a second, but over 15 s has been seen on an overloaded
+     * machine.
+     */
     static final long WITHIN_NS = 30_000_000_000L;
-    /** The same where the generation ends: that may be for want of the member's frames, and its process is about to be ended then. */
+    /**
+     * The shorter timeout when a generation stops. This member's missing frames may be the cause, and its process is
+     * then about to be killed.
+     */
     static final long WITHIN_AT_STOP_NS = 3_000_000_000L;
-    /** Longer pauses between two looks are this process's own, in which nothing could arrive. */
+    /** A longer gap between two updates is a pause of this process, during which nothing could arrive. */
     private static final long LONGEST_LOOK_NS = 100_000_000L;
 
     private final Endpoint own;
@@ -31,7 +41,7 @@ final class LinkWatch {
         this.own = own;
     }
 
-    /** A generation begins. */
+    /** Called when a generation begins. */
     void enter(Endpoint feedAt, long nowNs) {
         if (!feedAt.equals(feed)) {
             feed = feedAt;
@@ -42,11 +52,11 @@ final class LinkWatch {
     }
 
     /**
-     * Takes in how the links are now.
+     * Records the current link state.
      *
-     * @param reached whether another machine's stream is open to here
+     * @param reached whether another machine's stream to this member is open
      * @param feedReads whether the feed reads this member's stream
-     * @param full why this machine has no memory for a stream that is missing, or empty
+     * @param full a description of the memory shortage that prevents a stream, or empty
      */
     void look(boolean reached, boolean feedReads, String full, long nowNs) {
         boolean needsNone = feed == null || feed.machine().equals(own.machine());
@@ -57,7 +67,10 @@ final class LinkWatch {
         lookedNs = nowNs;
     }
 
-    /** Why the member cannot take part, after so long without a link that it needs; empty while it may. Said once for each such time. */
+    /**
+     * Returns the reason if a required link has timed out, otherwise {@link Reason#NONE}. It is reported once per
+     * timeout period.
+     */
     Reason refusal() {
         if (waitedNs < WITHIN_NS) {
             return Reason.NONE;
@@ -67,8 +80,8 @@ final class LinkWatch {
     }
 
     /**
-     * The generation ends. Gives what may be wrong, or nothing, once for each generation. The coordinator knows whether somebody held
-     * the run up, and passes over it otherwise: so the wait goes on.
+     * Called when the generation stops. Returns a suspected link problem, at most once per generation. The coordinator
+     * ignores it unless the run was stalled, so the timer keeps running.
      */
     Reason stop() {
         boolean first = !stopped;

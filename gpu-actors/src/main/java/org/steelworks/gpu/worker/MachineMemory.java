@@ -3,7 +3,7 @@ package org.steelworks.gpu.worker;
 import com.sun.management.OperatingSystemMXBean;
 import java.lang.management.ManagementFactory;
 
-/** Memory that this machine has for programs, or the container that this process is in. */
+/** The total memory of this machine, or the limit of this process's container. */
 final class MachineMemory {
     private MachineMemory() {}
 

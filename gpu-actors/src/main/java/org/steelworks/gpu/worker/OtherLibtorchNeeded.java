@@ -1,6 +1,6 @@
 package org.steelworks.gpu.worker;
 
-/** A run takes another build of libtorch than the worker has loaded, so the worker needs a new process. */
+/** Thrown if a run needs a different libtorch build than the loaded one, so that the worker process must restart. */
 public final class OtherLibtorchNeeded extends RuntimeException {
     private static final long serialVersionUID = 1L;
 

@@ -37,7 +37,7 @@ import org.steelworks.gpu.train.RunDevice;
 
 /** Moves gradients, weights and optimizer state between a member's memory and its peers over the data plane. Agent thread only. */
 final class PeerExchange {
-    /** State transfers that may be under way at once: bounds the memory that copies take. */
+    /** The maximum number of concurrent state transfers. It bounds the memory used for their copies. */
     private static final int STATE_TRANSFERS = 8;
 
     private static final int STATE_PARTS = 3;
@@ -166,7 +166,7 @@ final class PeerExchange {
         push(peer, item, bytes, SendListener.NONE);
     }
 
-    /** What is not taken is asked for again by the peer. */
+    /** Sends without retrying. The peer requests any missing item again. */
     private void push(int peer, Item item, ByteBuffer bytes, SendListener done) {
         FrameKey key = FrameItems.key(item, runTag, machine.generation(), machine.index());
         plane.send(peer(peer), key, bytes, bytes.position(), bytes.remaining(), done);
@@ -239,7 +239,10 @@ final class PeerExchange {
         return memoryOf(item, totalLength);
     }
 
-    /** Roots are read while they are added up, reduced buckets while they are applied; all else is copied as it comes. */
+    /**
+     * Accepts roots and reduced buckets by reference, to be read in place when they are summed or applied. All other
+     * items are copied on arrival.
+     */
     boolean onRemote(FrameKey key, int totalLength, RemoteItem bytes, long nowNs) {
         boolean stays = key.kind() == FrameKind.GRADIENT || key.kind() == FrameKind.REDUCED;
         if (!stays || !concerns(key)) {
@@ -286,7 +289,7 @@ final class PeerExchange {
         return arrivingState.computeIfAbsent(item, it -> stateBuffers.take(totalLength));
     }
 
-    /** All bytes of an item from a peer have arrived. */
+    /** Called when an item from a peer has been fully received. */
     void complete(FrameKey key, ByteBuffer memory, long nowNs) {
         switch (key.kind()) {
             case PREPARED -> {
@@ -299,7 +302,7 @@ final class PeerExchange {
             case STATE -> {
                 Item item = FrameItems.item(key);
                 ByteBuffer state = arrivingState.remove(item);
-                // the step may have been decided while it was on its way
+                // the step may have been decided while the state was in transit
                 if (state != null && machine.claim(key.sender(), item)) {
                     placeState(item.bucket(), state);
                     stateBuffers.give(state);
@@ -311,7 +314,7 @@ final class PeerExchange {
         }
     }
 
-    /** Called when a peer is heard over UDP, so a dead peer is not reported as a blocked port. */
+    /** Called only after receiving from the peer over UDP, so that a dead peer is not reported as a blocked port. */
     private void reportOutage(int peer) {
         String outage = reported.get(peer) ? "" : plane.tcpOutage(peer(peer));
         if (!outage.isEmpty()) {
@@ -335,7 +338,7 @@ final class PeerExchange {
     private void placeState(int bucket, ByteBuffer all) {
         work.pins().replacing(bucket);
         int bytes = all.capacity() / STATE_PARTS;
-        // the device may be computing with these very weights, which are there then
+        // during a step, the compute weights are already current and the device may be reading them
         boolean computing = machine.phase() == StepMachine.Phase.STEPPING;
         boolean narrowed = work.memory().narrowed(bucket);
         if (narrowed || !computing) {

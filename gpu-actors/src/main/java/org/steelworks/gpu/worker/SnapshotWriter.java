@@ -22,7 +22,7 @@ import org.steelworks.gpu.state.SnapshotSink;
  * that stalls is reported as failed, so that training continues without it. All methods belong to the agent thread.
  */
 final class SnapshotWriter implements AutoCloseable {
-    /** Least time without a written bucket after which the disk counts as hung. */
+    /** The minimum time without a written bucket before the disk counts as hung. */
     static final long STALL_NS = 30_000_000_000L;
 
     /** The final sync reports no progress, so it gets this much more for each parameter: the time of a disk with 1 MB/s. */
@@ -33,7 +33,7 @@ final class SnapshotWriter implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(SnapshotWriter.class);
     private static final long CLOSE_SECONDS = 5;
 
-    /** What to save. */
+    /** The identity and buckets of a snapshot. */
     record Snapshot(RunId run, Member member, long generation, long step, long appliedSteps, List<Bucket> buckets) {}
 
     private final SnapshotPins pins;
@@ -44,7 +44,7 @@ final class SnapshotWriter implements AutoCloseable {
     private final AtomicInteger written = new AtomicInteger();
     /** The snapshot that the thread is writing, or null. */
     private Snapshot current;
-    /** Hears its outcome; null once it was told. */
+    /** Receives the current snapshot's outcome. Null once it has been called. */
     private Consumer<WorkerProtocol.PartReport> listener;
 
     private int seen;
@@ -121,7 +121,7 @@ final class SnapshotWriter implements AutoCloseable {
         }
     }
 
-    /** Watches the write under way. Call every few milliseconds. */
+    /** Checks the current write for a stall. Call it every few milliseconds. */
     void tick(long nowNs) {
         long elapsedNs = Math.min(MAX_TICK_NS, nowNs - tickedNs);
         tickedNs = nowNs;

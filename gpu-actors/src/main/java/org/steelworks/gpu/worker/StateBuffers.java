@@ -7,19 +7,19 @@ import java.util.Iterator;
 import org.steelworks.core.tensor.AlignedBuffers;
 
 /**
- * Memory for the state of buckets on its way from one worker to another, used again: fresh memory costs the steps that go on
- * meanwhile more than the copy. One thread.
+ * A pool of buffers for bucket state in transit between workers. Allocating fresh memory would slow concurrent steps
+ * more than the copy does. Not thread-safe.
  */
 final class StateBuffers {
     private final int most;
     private final Deque<ByteBuffer> free = new ArrayDeque<>();
 
-    /** @param most buffers that are kept */
+    /** @param most the maximum number of pooled buffers */
     StateBuffers(int most) {
         this.most = most;
     }
 
-    /** A buffer of exactly this capacity, with any content. */
+    /** Returns a buffer of exactly this capacity, with undefined contents. */
     ByteBuffer take(int bytes) {
         for (Iterator<ByteBuffer> all = free.iterator(); all.hasNext(); ) {
             ByteBuffer buffer = all.next();
@@ -31,7 +31,7 @@ final class StateBuffers {
         return AlignedBuffers.allocate(bytes);
     }
 
-    /** Nobody reads or writes the buffer any more. */
+    /** Returns an unused buffer to the pool. */
     void give(ByteBuffer buffer) {
         if (free.size() == most) {
             free.removeLast();

@@ -34,11 +34,13 @@ import org.steelworks.gpu.train.RunDevice;
 import org.steelworks.gpu.train.StepSpecs;
 
 /**
- * A worker's part in one run: the step machine with a real device and the data plane. Agent thread only; what the device
- * answers is posted back to that thread.
+ * Connects one run's step machine to the device and the data plane. Agent thread only. Device results are posted back
+ * to that thread.
  */
 final class StepEngine implements StepPort {
-    /** Characters of a prompt with its answers: a message stays small beside what the control link carries. */
+    /**
+     * The maximum characters of a prompt with its answers, which keeps the message small enough for the control link.
+     */
     private static final int MOST_TEXT = 1 << 18;
 
     private final RunSetup setup;
@@ -54,14 +56,14 @@ final class StepEngine implements StepPort {
     private final DeviceTasks tasks;
     private final PeerExchange peers;
     private final LinkWatch links;
-    /** As of the last tick. */
+    /** The number of received parts at the last tick. */
     private long partsIn;
-    /** Items that arrived whole. Large items also count while they arrive, in {@link #partsIn}. */
+    /** The number of fully received items. Partly received large items are counted in {@link #partsIn}. */
     private long received;
     /**
-     * @param agent runs something on the agent thread; any thread may call it
-     * @param fatal told of what ends this process
-     * @param peakFlops what the device can do at most, FLOP/s
+     * @param agent runs a task on the agent thread, and may be called from any thread
+     * @param fatal receives errors that must end this process
+     * @param peakFlops the device's peak FLOP/s
      */
     StepEngine(
             RunSetup setup,
@@ -95,7 +97,7 @@ final class StepEngine implements StepPort {
         return machine;
     }
 
-    /** What the worker offers to the run. */
+    /** Builds the message that offers this worker to the run. */
     WorkerProtocol.Offered offer() {
         boolean idle = machine.phase() == StepMachine.Phase.IDLE || machine.phase() == StepMachine.Phase.STOPPED;
         return new WorkerProtocol.Offered(
@@ -126,7 +128,7 @@ final class StepEngine implements StepPort {
         machine.onPlan(plan, nowNs);
     }
 
-    /** What this member reduces, or has for its machine, is read where it lies by holders of this machine. */
+    /** Marks the reduced buckets that other holders on this machine read directly from this member's memory. */
     private void enterReduced(Generation generation, ExchangePlan exchange, List<Endpoint> endpoints) {
         int me = generation.indexOf(self);
         BitSet readByOthers = new BitSet();

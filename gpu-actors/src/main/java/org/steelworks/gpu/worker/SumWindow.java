@@ -21,7 +21,7 @@ final class SumWindow {
         this.thread = thread;
     }
 
-    /** Device thread. */
+    /** Starts accepting sums. Device thread only. */
     synchronized void open() {
         open = true;
     }

@@ -6,14 +6,14 @@ import java.util.function.Consumer;
 import org.steelworks.core.leaf.LeafRange;
 
 /**
- * A member's share of one validation: asks for its batches a few at a time and has each computed as it comes. The feed
- * knows the batches as leaves of step {@link #STEP}, which no run computes. Agent thread only.
+ * Runs a member's share of one validation. It prefetches a few batches at a time and computes them in order. The feed
+ * addresses the batches as leaves of the reserved step {@link #STEP}. Agent thread only.
  */
 final class ValidationRun {
     /** Step under which the feed sends batches of the validation sets. */
     static final long STEP = 0;
 
-    /** Batches that are asked for or in memory at once. */
+    /** The maximum number of batches that are requested or in memory. */
     private static final int AHEAD = 4;
 
     private static final long ASK_AGAIN_NS = 1_000_000_000L;
@@ -27,9 +27,9 @@ final class ValidationRun {
     private long askedNs;
 
     /**
-     * @param tokens of one batch
-     * @param ask asks the feed for batches; what is lost is asked for again
-     * @param compute has the loss of a batch computed, which is then told to {@link #done}
+     * @param tokens the number of tokens in one batch
+     * @param ask requests batches from the feed. Lost batches are requested again.
+     * @param compute starts computing a batch's loss, and must lead to a call of {@link #done}
      */
     ValidationRun(LeafRange batches, int tokens, Consumer<LeafRange> ask, BiConsumer<Integer, int[]> compute) {
         this.batches = batches;
@@ -39,7 +39,7 @@ final class ValidationRun {
         this.next = batches.from();
     }
 
-    /** Asks for what comes next; call it again now and then. */
+    /** Requests the missing batches. Call it periodically to retry. */
     void work(long nowNs) {
         if (askedNs == 0 || nowNs - askedNs > ASK_AGAIN_NS) {
             askedNs = nowNs;
@@ -63,7 +63,7 @@ final class ValidationRun {
         return blocks.destination(STEP, batch, bytes);
     }
 
-    /** All tokens of a batch are there. */
+    /** Called when a batch has been fully received. */
     void complete(int batch) {
         if (blocks.complete(STEP, batch)) {
             tryCompute();
@@ -78,7 +78,7 @@ final class ValidationRun {
         }
     }
 
-    /** A batch is computed. */
+    /** Called when a batch's loss has been computed. */
     void done(int batch, long nowNs) {
         computing = false;
         next = batch + 1;

@@ -6,9 +6,8 @@ import org.steelworks.core.bucket.Bucket;
 import org.steelworks.gpu.model.ComputeCancelled;
 
 /**
- * Lets one step's computation begin while weights of buckets that this member does not hold are still arriving: the device
- * thread waits before each section whose weights are not whole yet. The agent thread says what arrives; what it wrote
- * before it said so is seen by the device thread.
+ * Lets a step start while the weights of buckets held by other members are still arriving. The device thread blocks
+ * before each incomplete section. The agent thread's writes before {@link #arrived} are visible to the device thread.
  */
 final class WeightGate {
     private final List<List<Bucket>> sections;
@@ -25,23 +24,23 @@ final class WeightGate {
         this.awaited = (BitSet) awaited.clone();
     }
 
-    /** All bytes of a bucket's weights are in place. Agent thread. */
+    /** Marks a bucket's weights as fully received. Agent thread only. */
     synchronized void arrived(int bucket) {
         awaited.clear(bucket);
         notifyAll();
     }
 
-    /** Nobody wants the result any more. Agent thread. */
+    /** Cancels the computation and ends any wait. Agent thread only. */
     synchronized void cancel() {
         cancelled = true;
         notifyAll();
     }
 
     /**
-     * Returns when a section's weights are whole. Device thread. What ends the wait without them is {@link #cancel}, which
-     * every end of a generation calls.
+     * Blocks until a section's weights are complete or {@link #cancel} is called, which happens whenever a generation
+     * ends. Device thread only.
      *
-     * @throws ComputeCancelled when the computation was cancelled
+     * @throws ComputeCancelled if the computation was cancelled
      */
     synchronized void await(int section) {
         while (!cancelled && !whole(section)) {

@@ -36,13 +36,16 @@ import org.steelworks.gpu.tensor.Placement;
 import org.steelworks.gpu.train.RunDevice;
 
 /**
- * All of a worker process but its actors: one device thread, one agent thread, and the engine of the run it is in. A
- * failure that leaves either thread in doubt ends the process, and its node starts it again.
+ * The core of a worker process, without its actors: the device thread, the agent thread and the current run's engine. A
+ * failure that leaves either thread in an unknown state ends the process, and its node restarts it.
  */
 public final class WorkerEngine implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(WorkerEngine.class);
     private static final long TICK_NS = 5_000_000L;
-    /** A worker without a generation offers itself so often, one in a generation less often: an offer can be lost. */
+    /**
+     * The interval between offers before the worker has a generation. Offers can be lost, so they continue less often
+     * afterwards.
+     */
     private static final long OFFER_NS = 300_000_000L;
 
     private static final long OFFER_AGAIN_NS = 2_000_000_000L;
@@ -68,7 +71,7 @@ public final class WorkerEngine implements AutoCloseable {
     private long tickedNs;
     private long offeredNs;
 
-    /** Connects to the node's media driver, and loads libtorch unless the first run decides which build. */
+    /** Connects to the node's media driver. Also loads libtorch, unless the build depends on the first run's device. */
     public WorkerEngine(
             WorkerSettings settings,
             AeronSettings aeron,
@@ -96,7 +99,7 @@ public final class WorkerEngine implements AutoCloseable {
         loop.start(new Polling());
     }
 
-    /** A message of the coordinator; any thread. */
+    /** Handles a message from the coordinator. Thread-safe. */
     public void hear(WorkerProtocol.ToWorker message) {
         if (message instanceof WorkerProtocol.EnterRun enter) {
             loop.execute(() -> enterRun(enter.setup(), enter.member()));
@@ -113,7 +116,7 @@ public final class WorkerEngine implements AutoCloseable {
         }
     }
 
-    /** Says what was counted since the start, once the device has a moment; any thread. */
+    /** Reports the counts of stale frames and open tensors once the device thread is free. Thread-safe. */
     public void count() {
         var unused = device.submit(
                         "count tensors",
@@ -164,7 +167,7 @@ public final class WorkerEngine implements AutoCloseable {
                 .whenComplete((opened, error) -> loop.execute(() -> opened(setup, member, opened, error)));
     }
 
-    /** A run's device, and what it can do at most. */
+    /** A run's device and its peak FLOP/s. */
     private record Opened(RunDevice work, double peakFlops) {}
 
     /** This worker cannot take part in a run. */
@@ -179,7 +182,7 @@ public final class WorkerEngine implements AutoCloseable {
         }
     }
 
-    /** The host's kernels, in the build of libtorch that a run on that device takes. */
+    /** Returns the host kernels, loading the libtorch build that the placement needs. */
     private KernelLibrary kernels(Placement placement) {
         if (Libtorch.needsNewProcess(placement)) {
             throw new OtherLibtorchNeeded(placement.device());
@@ -205,7 +208,7 @@ public final class WorkerEngine implements AutoCloseable {
         if (!refusal.isEmpty()) {
             throw new Refusal(refusal);
         }
-        // the gradients of the run before
+        // free the previous run's gradients
         plane.reclaimMemory();
         DeviceThread.useThreads(setup.threadsOn(settings.threads()));
         RunDevice work =
@@ -276,7 +279,7 @@ public final class WorkerEngine implements AutoCloseable {
         });
     }
 
-    /** What the agent thread does all the time. */
+    /** The agent thread's polling work. */
     private final class Polling implements AgentLoop.Duty {
         @Override
         public int doWork(long nowNs) {
@@ -295,7 +298,7 @@ public final class WorkerEngine implements AutoCloseable {
 
         @Override
         public void close() {
-            // first the run: its computation may wait for weights that nobody will receive any more
+            // leave the run first, because its computation may be waiting for weights that will never arrive
             try {
                 leaveRun();
             } finally {
@@ -304,7 +307,7 @@ public final class WorkerEngine implements AutoCloseable {
         }
     }
 
-    /** Gives what arrives to the run it belongs to. */
+    /** Routes received frames to the current run. */
     private final class Inbox implements ChunkSink {
         @Override
         public ByteBuffer destination(FrameKey key, int totalLength) {

@@ -5,14 +5,14 @@ import org.steelworks.core.reward.RewardFunction;
 import org.steelworks.gpu.state.SnapshotSink;
 import org.steelworks.gpu.state.StateSource;
 
-/** What the composition root adds to a worker, because other modules make it. */
+/** The worker dependencies that other modules implement and the composition root injects. */
 public interface WorkerParts {
-    /** Where a run's state comes from that no member has. */
+    /** Returns the source of a run's checkpoints and initial weights. */
     StateSource source(RunSetup setup);
 
-    /** What judges the answers of a run; null for runs that write none. */
+    /** Returns a run's reward function, or null if the run has no rollouts. */
     RewardFunction judge(RunSetup setup);
 
-    /** Where a run's snapshots go; {@code member} names this worker's file. */
+    /** Returns the writer for a run's snapshots. {@code member} names this worker's file. */
     SnapshotSink sink(RunSetup setup, String member);
 }

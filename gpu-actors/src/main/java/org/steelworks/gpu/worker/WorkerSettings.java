@@ -4,11 +4,11 @@ import org.steelworks.core.aeron.Endpoint;
 import org.steelworks.core.id.WorkerId;
 
 /**
- * What a worker process is told at its start.
+ * The startup settings of a worker process.
  *
- * @param worker its slot
- * @param incarnation which life of the slot this is
- * @param inbox where it receives frames
- * @param threads of its kernels
+ * @param worker the worker's slot
+ * @param incarnation the number that distinguishes successive processes in the slot
+ * @param inbox the endpoint at which it receives frames
+ * @param threads the number of intra-op threads
  */
 public record WorkerSettings(WorkerId worker, long incarnation, Endpoint inbox, int threads) {}

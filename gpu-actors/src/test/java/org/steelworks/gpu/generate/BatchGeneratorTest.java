@@ -27,7 +27,7 @@ class BatchGeneratorTest {
     private static final int ROWS = 4;
     private static final long ENOUGH = 1 << 28;
 
-    /** What is heard of one text. */
+    /** Records the events of one sequence. */
     private static class Heard implements WritingListener {
         private final List<String> bits = new ArrayList<>();
         private final List<TopLogProbs> prompt = new ArrayList<>();
@@ -63,7 +63,7 @@ class BatchGeneratorTest {
         }
     }
 
-    /** What a test does with a model. */
+    /** A test body that uses a model. */
     @FunctionalInterface
     private interface Body {
         void run(SteelDecoder decoder, DeviceVectors weights);
@@ -80,7 +80,10 @@ class BatchGeneratorTest {
         });
     }
 
-    /** Prompts of 1 to 200 tokens, some of which begin alike; the last is read in other chunks than the longer ones. */
+    /**
+     * Prompts of 1 to 200 tokens, some with a common prefix. The last has different chunk boundaries from the longer
+     * ones.
+     */
     private static List<int[]> prompts() {
         Random random = new Random(7);
         int[] common = random.ints(150, 0, 500).toArray();
@@ -134,7 +137,7 @@ class BatchGeneratorTest {
                     alone.add(heard.bits);
                 }
             }
-            // another order, and finished texts are remembered: what the second round reads was read before
+            // use a different order and a prefix cache, which the second round hits
             try (BatchGenerator<?> generator = new BatchGenerator<>(new TorchDecoder(decoder, weights, ENOUGH), ROWS)) {
                 int[] order = {6, 2, 5, 4, 0, 7, 3, 1};
                 for (int round = 0; round < 2; round++) {
@@ -185,7 +188,7 @@ class BatchGeneratorTest {
                     assertThat(heard.get(i).prompt).hasSize(prompt.length - 1);
                     for (int t = 0; t < expected.length; t++) {
                         TopLogProbs score = heard.get(i).prompt.get(t);
-                        // other shapes of the same products: the goldens' noise of logits is below 1e-4
+                        // the matmul shapes differ, and the logit noise in the goldens is below 1e-4
                         assertThat(score.logProb()).isCloseTo(expected[t], within(1e-4));
                         assertThat(score.logProbs()[0]).isGreaterThanOrEqualTo(score.logProb());
                         assertThat(score.ids()[0] == prompt[t + 1]).isEqualTo(score.logProbs()[0] == score.logProb());
@@ -244,7 +247,7 @@ class BatchGeneratorTest {
                     rounds++;
                 }
                 assertThat(finished).containsExactly(5);
-                // six texts in two rows: each gets a token in three rounds
+                // with six sequences and two rows, each gets a token every third round
                 assertThat(rounds).isLessThan(6 + 4 * 3 + 1);
             }
         });

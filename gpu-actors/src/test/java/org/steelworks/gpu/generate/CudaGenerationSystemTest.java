@@ -52,7 +52,7 @@ class CudaGenerationSystemTest {
             .headSize(32)
             .feedForward(FeedForwardSpec.swiGlu(64))
             .build();
-    /** The layers of Llama 3.1 8B. A smaller vocabulary spares the host's memory, and takes as many launches. */
+    /** The layers of Llama 3.1 8B. The smaller vocabulary saves host memory without changing the launch count. */
     private static final ModelSpec LARGE = ModelSpec.builder()
             .family("llama")
             .attentionBias(AttentionSpec.Bias.NONE)
@@ -71,7 +71,7 @@ class CudaGenerationSystemTest {
         StandIn.configure(StandIn.H800, StandIn.MEMORY);
     }
 
-    /** fp32 differs by the order of its sums. bf16 is rounded at other places, by up to 0.4 % each time. */
+    /** fp32 differs in summation order. bf16 is rounded at different points, by up to 0.4 % each time. */
     @ParameterizedTest
     @CsvSource({"FP32, 1e-5", "BF16_MIXED, 0.03"})
     void aPromptOfTwoChunksGivesTheCpusScoresAndLogits(TrainSpec.Precision precision, double tolerance) {
@@ -92,7 +92,7 @@ class CudaGenerationSystemTest {
         }
     }
 
-    /** Sequences of many sizes come and go, so the pool grows, reuses gaps and closes them. */
+    /** Sequences of many sizes start and finish, so the KV pool grows, reuses gaps and compacts. */
     @Test
     void aSequenceKeepsItsBitsWhileOthersComeAndGo() {
         with(Placement.CUDA, BF16_MIXED, tiny(1), (network, weights) -> {
@@ -176,7 +176,7 @@ class CudaGenerationSystemTest {
         });
     }
 
-    /** The planted factor is below 1 %, which the comparison with the CPU allows. */
+    /** The injected error is below 1 %, so the comparison with the CPU does not catch it. */
     @Test
     void theSelfTestRefusesBitsThatDependOnTheLongestSequence() {
         OnDevice.run(cpu -> {
@@ -294,7 +294,7 @@ class CudaGenerationSystemTest {
         return new Random(seed).ints(count, 0, TINY.vocabSize()).toArray();
     }
 
-    /** With room for one more token. */
+    /** Prefills a sequence with capacity for one more token. */
     private static SequenceState prefilled(TorchDecoder decoder, int[] prompt) {
         SequenceState text = decoder.open(prompt, prompt.length + 1, -1);
         while (text.cache.length() < prompt.length) {
@@ -321,7 +321,7 @@ class CudaGenerationSystemTest {
         return StandIn.figures();
     }
 
-    /** Relative to the norm of the expected values. */
+    /** The L2 error relative to the norm of the expected values. */
     private static double distance(float[] found, float[] expected) {
         double difference = 0;
         double norm = 0;

@@ -22,7 +22,10 @@ import org.steelworks.gpu.fixture.TinyModels;
 import org.steelworks.gpu.model.DeviceVectors;
 import org.steelworks.gpu.model.SteelDecoder;
 
-/** What the original writes with every variant, and every distribution that it draws from: the whole reference folder. */
+/**
+ * Compares the generated tokens and sampling distributions of every variant with Steel-LLM's. Needs the full reference
+ * folder.
+ */
 @Tag("goldens")
 class GenerationGoldenTest {
     private static final int IM_END = 502;
@@ -82,7 +85,7 @@ class GenerationGoldenTest {
         assertThat(stopped.ids()).isEqualTo(GoldenFiles.ints(expected.get("greedy_kv_cache_stopping_at_im_end")));
     }
 
-    /** Each token from a pass over the whole text, which the variants that mix positions answer differently. */
+    /** Computes each token without a KV cache, which gives different results for the non-causal variants. */
     private static void checkWhole(SequenceScores scores, int[] prompt, JsonNode expected) {
         int[] tokens = GoldenFiles.ints(expected.get("greedy_no_cache"));
         int[] text = prompt;

@@ -29,7 +29,7 @@ class GeneratorTest {
     private final Map<String, HostTensor> golden = GoldenFiles.tensors("generation/generation.safetensors");
     private final JsonNode greedy = GoldenFiles.json("generation/greedy.json");
 
-    /** What a test does with a model. */
+    /** A test body that uses a model. */
     @FunctionalInterface
     private interface Body {
         void run(SteelDecoder decoder, DeviceVectors weights);

@@ -10,7 +10,10 @@ import org.junit.jupiter.api.Test;
 import org.steelworks.core.tensor.HostTensor;
 import org.steelworks.gpu.fixture.GoldenFiles;
 
-/** Against the distributions of Hugging Face's logits processors; bounds are the goldens' own (fp32 softmax). */
+/**
+ * Compares with the distributions of Hugging Face's logits processors, using the goldens' tolerances for an fp32
+ * softmax.
+ */
 class SamplingRuleTest {
     private final Map<String, HostTensor> golden = GoldenFiles.tensors("generation/generation.safetensors");
     private final JsonNode sampler = GoldenFiles.json("generation/sampler.json");

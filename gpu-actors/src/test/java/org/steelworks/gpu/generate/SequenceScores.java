@@ -12,8 +12,8 @@ import org.steelworks.gpu.model.MicroBatch;
 import org.steelworks.gpu.model.SteelDecoder;
 
 /**
- * What a model thinks of given tokens, by one pass over whole sequences without a cache: what reading in chunks is compared with.
- * Sequences of one call are padded on the right, which a causal model does not see. Device thread only.
+ * Scores whole sequences in one forward pass without a KV cache, as the reference for chunked prefill. Sequences are
+ * right-padded, which does not affect a causal model. Device thread only.
  */
 final class SequenceScores {
     private final SteelDecoder decoder;

@@ -6,7 +6,10 @@ import java.util.Arrays;
 final class SortingSampler {
     private SortingSampler() {}
 
-    /** The token after {@code context}, of which the last {@code draw} tokens were written and the others given. */
+    /**
+     * Samples the token after {@code context}. The last {@code draw} tokens of the context were generated, and the rest
+     * is the prompt.
+     */
     static int next(float[] logits, int[] context, Sampling sampling, int draw) {
         float[] penalised = penalise(logits, context, sampling.repetitionPenalty());
         if (!sampling.adjustments().equals(Adjustments.NONE)) {
@@ -84,7 +87,7 @@ final class SortingSampler {
         }
     }
 
-    /** An int that orders as the float does. */
+    /** Maps a float to an int with the same sort order. */
     private static int sortable(float value) {
         int bits = Float.floatToIntBits(value);
         return bits ^ (bits >> 31 & Integer.MAX_VALUE);
@@ -121,7 +124,7 @@ final class SortingSampler {
         return last;
     }
 
-    /** Index of the largest value; of equal ones the first. */
+    /** Returns the index of the first maximum. */
     static int largest(float[] values) {
         int best = 0;
         for (int i = 1; i < values.length; i++) {

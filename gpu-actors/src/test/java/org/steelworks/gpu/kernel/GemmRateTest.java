@@ -13,7 +13,7 @@ class GemmRateTest {
         AtomicLong nowNs = new AtomicLong();
         AtomicLong call = new AtomicLong();
         OnDevice.run(library -> {
-            // each product takes 5 ms by this clock, but for one of 1 ms
+            // by this clock, one matmul takes 1 ms and the others 5 ms
             double rate = GemmRate.measure(
                     library,
                     TrainSpec.Precision.FP32,
@@ -29,7 +29,7 @@ class GemmRateTest {
         OnDevice.run(library -> {
             double rate = GemmRate.measure(library, TrainSpec.Precision.FP32, System::nanoTime);
 
-            // from a slow core without vectors to 64 fp32 FMAs a cycle at 6 GHz
+            // from a slow core without SIMD to 64 fp32 FMAs per cycle at 6 GHz
             assertThat(rate).isBetween(1e8, 1e12);
         });
     }

@@ -19,7 +19,7 @@ import org.steelworks.gpu.fixture.TinyModels;
 import org.steelworks.gpu.objective.CausalLmLoss;
 import org.steelworks.gpu.tensor.FlatVectors;
 
-/** The loss against its formula in fp64 over the model's logits, its gradient against the loss's own differences. */
+/** Checks the loss against its fp64 formula on the model's logits, and the gradient against finite differences. */
 class LossOptionsTest {
     private static final int IGNORED = 500;
 
@@ -27,7 +27,7 @@ class LossOptionsTest {
     private final FlatVectors weights = TinyModels.weights("raw_raw");
     private final MicroBatch batch = TinyModels.batch("raw_raw");
 
-    /** Options are far from their usual values, so that a wrong term of the gradient turns the slope. */
+    /** The options are exaggerated so that a wrong gradient term visibly changes the slope. */
     @ParameterizedTest
     @CsvSource({
         "MICRO_BATCH, 0, 0, 1",

@@ -58,7 +58,7 @@ class ModelFamiliesGoldenTest {
                         ModelConfigReader.read(one.getValue().get("config").toString(), one.getKey());
                 float[] numbers = GoldenFiles.floats(expected.get(one.getKey()));
                 new Case(one.getKey(), ParameterTable.of(spec), one.getValue(), numbers, precision).check(library);
-                // the cut of an embedding above 2 GiB, here into blocks of two rows
+                // exercises the splitting of embeddings above 2 GiB, here with blocks of two rows
                 ParameterTable cut = ParameterTable.of(spec, 4L * spec.hiddenSize());
                 assertThat(cut.pieces()).hasSizeGreaterThan(cut.parameters().size());
                 new Case(one.getKey() + " in blocks", cut, one.getValue(), numbers, precision).check(library);
@@ -138,7 +138,7 @@ class ModelFamiliesGoldenTest {
             return gradient;
         }
 
-        /** A prompt in two pieces, then one token of two sequences at different positions. */
+        /** Prefills a prompt in two chunks, then decodes one token for two sequences of different lengths. */
         private void checkCached(SteelDecoder decoder, DeviceVectors weights) {
             ByteBuffer one = AlignedBuffers.allocate(DType.F32, vocabulary);
             ByteBuffer three = AlignedBuffers.allocate(DType.F32, 3L * vocabulary);
@@ -162,7 +162,7 @@ class ModelFamiliesGoldenTest {
                     LENGTH + 7);
         }
 
-        /** The first sequence in two parts, the second of them beside the other sequence. */
+        /** Prefills the first sequence in two chunks, batching the second chunk with the other sequence. */
         private void checkCpuDecoder(FlatVectors weights) {
             PackedWeights packed = new PackedWeights(table, false);
             try {

@@ -21,7 +21,7 @@ import org.steelworks.gpu.objective.CausalLmLoss;
 import org.steelworks.gpu.tensor.FlatVectors;
 import org.steelworks.gpu.tensor.TensorScope;
 
-/** Examples that share rows give what each gives in a row of its own. */
+/** Packed examples must give the same results as separate rows. */
 class PackedRowsTest {
     private static final int WIDTH = 48;
     private static final CausalLmLoss SUM =
@@ -123,7 +123,7 @@ class PackedRowsTest {
         assertThat(Arrays.copyOfRange(layout.positions(), 30, 40)).containsExactly(19, 20, 0, 1, 2, 3, 4, 5, 6, 7);
     }
 
-    /** So that its bits are those of plain text, and its speed, too. */
+    /** Unsegmented attention keeps the exact results and the speed of pretraining batches. */
     @Test
     void shouldAttendInPartsOnlyWhereItMakesADifference() {
         SplittableRandom random = new SplittableRandom(2);

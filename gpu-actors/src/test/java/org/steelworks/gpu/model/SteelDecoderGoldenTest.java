@@ -24,8 +24,8 @@ import org.steelworks.gpu.objective.CausalLmLoss;
 import org.steelworks.gpu.tensor.FlatVectors;
 
 /**
- * Against the original model under PyTorch. Bounds are the goldens' own: ten times the largest difference that PyTorch
- * shows against itself (threads, attention kernel, fp64 products).
+ * Compares with Steel-LLM under PyTorch. The goldens' tolerances are ten times PyTorch's own largest variation across
+ * thread counts, attention kernels and fp64 matmuls.
  */
 class SteelDecoderGoldenTest {
     @ParameterizedTest
@@ -67,7 +67,7 @@ class SteelDecoderGoldenTest {
         });
     }
 
-    /** All that the reference folder has, whatever their sizes. */
+    /** Covers every variant in the reference folder, regardless of size. */
     @Tag("goldens")
     @ParameterizedTest
     @MethodSource("referenceVariants")

@@ -2,7 +2,7 @@ package org.steelworks.gpu.model;
 
 import org.steelworks.gpu.tensor.Placement;
 
-/** The same passes on a device with memory of its own: weights and gradients are copied, section by section. */
+/** Runs the same tests with separate device memory, so that weights and gradients are copied section by section. */
 class TrainingPassApartTest extends TrainingPassTest {
     @Override
     Placement placement() {

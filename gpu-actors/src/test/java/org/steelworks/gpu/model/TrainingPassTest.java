@@ -30,7 +30,7 @@ class TrainingPassTest {
     private final FlatVectors weights = TinyModels.weights(VARIANT);
     private final MicroBatch batch = TinyModels.batch(VARIANT);
 
-    /** Where the tests run. */
+    /** The placement under test. */
     Placement placement() {
         return Placement.HOST;
     }
@@ -43,7 +43,7 @@ class TrainingPassTest {
         return decoder.forwardBackward(batch, weights, LOSS, gradient, 0, SectionListener.NONE, () -> false);
     }
 
-    /** The gradient after passes with these factors, of which all but the first are added. */
+    /** Accumulates the gradient over one pass per factor. */
     private FlatVectors sum(SteelDecoder decoder, double... factors) {
         FlatVectors gradient = FlatVectors.zeros(table);
         try (DeviceVectors bound = decoder.bind(weights);
@@ -287,8 +287,8 @@ class TrainingPassTest {
                     pass(decoder, target);
                 }
                 assertThat(library.memory().openTensors()).isEqualTo(open);
-                // One pass makes more than 1 MB of native tensors; 200 kept ones would show. The Java heap moves by
-                // less.
+                // One pass allocates over 1 MB of native tensors, so 200 leaked passes would exceed this bound. The
+                // Java heap varies by less.
                 assertThat(ProcessMemory.residentBytes() - before).isLessThan(64L << 20);
             }
         });
@@ -307,7 +307,7 @@ class TrainingPassTest {
         }
     }
 
-    /** actual = factor x expected, up to {@code bound} relative to the largest of the vector. */
+    /** Asserts actual = factor x expected, within {@code bound} relative to each vector's largest magnitude. */
     private void assertClose(FlatVectors actual, FlatVectors expected, double factor, double bound) {
         for (int v = 0; v < table.vectors().size(); v++) {
             FloatBuffer a = actual.bytes(v).asFloatBuffer();

@@ -5,7 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import org.junit.jupiter.api.Test;
 
 class AdvantagesTest {
-    /** The mean of three times 0.1 is not 0.1: dividing what is left by a small number would make a signal of it. */
+    /**
+     * The rounded mean of three times 0.1 is not 0.1. Dividing that error by a tiny deviation would create a false
+     * signal.
+     */
     @Test
     void equalRewardsSayNothing() {
         assertThat((0.1 + 0.1 + 0.1) / 3).isNotEqualTo(0.1);

@@ -27,7 +27,7 @@ import org.steelworks.gpu.model.SectionListener;
 import org.steelworks.gpu.model.SteelDecoder;
 import org.steelworks.gpu.tensor.FlatVectors;
 
-/** Losses, log-probabilities and gradients that PyTorch gives for the same models and rows; tolerances as measured there. */
+/** Compares losses, log-probabilities and gradients with PyTorch's, using tolerances measured in PyTorch. */
 class ObjectiveGoldenTest {
     private static final SectionListener NOBODY = section -> {};
 
@@ -39,7 +39,7 @@ class ObjectiveGoldenTest {
         return new ObjectiveSpec.Grpo(4, 9, 12, 1, 1, clip, kl, entropy, true, mean, "gsm8k", List.of(), false, false);
     }
 
-    /** Labels stand at their own token's place; targets at the place before it. */
+    /** Converts labels to targets by shifting them left by one. */
     private static long[] shifted(long[] labels, int rows) {
         int length = labels.length / rows;
         long[] targets = new long[labels.length];
@@ -81,7 +81,7 @@ class ObjectiveGoldenTest {
                 .isCloseTo(expected.path("total_l2").asDouble(), Percentage.withPercentage(100 * share));
     }
 
-    /** Gradient of a sum divided by {@code by}. */
+    /** Computes the gradient of the summed loss divided by {@code by}. */
     private static MicroBatchLoss learn(
             SteelDecoder decoder, MicroBatch batch, TokenObjective objective, FlatVectors gradient, double by) {
         try (DeviceVectors weights = decoder.bind(
@@ -99,7 +99,7 @@ class ObjectiveGoldenTest {
         JsonNode expected = GoldenFiles.json("tuning/dpo.json");
         float[] policy = GoldenFiles.floats(golden.get("policy_logps"));
         float[] reference = GoldenFiles.floats(golden.get("reference_logps"));
-        // theirs has all chosen answers first
+        // the golden file lists all chosen answers first
         int[] order = {0, 3, 1, 4, 2, 5};
         double[] before =
                 Arrays.stream(order).mapToDouble(row -> reference[row]).toArray();
@@ -253,7 +253,7 @@ class ObjectiveGoldenTest {
                     .toArray();
             double[] own = Arrays.stream(members).mapToDouble(i -> rewards[i]).toArray();
             double[] found = Advantages.of(own, true);
-            // where rewards are equal theirs may be rounding divided by 1e-6
+            // for equal rewards, the golden value may be a rounding error divided by 1e-6
             double far = Advantages.allEqual(own) ? 0.1 : 1e-5;
             for (int i = 0; i < members.length; i++) {
                 assertThat(found[i]).as("group " + group).isCloseTo(expected[members[i]], within(far));

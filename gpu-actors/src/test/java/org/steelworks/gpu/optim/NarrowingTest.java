@@ -13,7 +13,9 @@ import org.steelworks.gpu.fixture.OnDevice;
 class NarrowingTest {
     private static final int N = 10_007;
 
-    /** A holder's compute weights come from the kernel or, with state that is received, from Java: the bits must be equal. */
+    /**
+     * A holder converts updated weights with the kernel and received state in Java, so both must give the same bits.
+     */
     @Test
     void theKernelAndJavaRoundAlike() {
         ByteBuffer fp32 = AlignedBuffers.allocate(DType.F32, N);

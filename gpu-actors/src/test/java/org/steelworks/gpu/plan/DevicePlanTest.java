@@ -31,7 +31,7 @@ class DevicePlanTest {
                     DeviceVectors weights = decoder.bind(new RunMemory(table, precision).computeWeights());
                     DeviceVectors gradient = decoder.gradientAlone()) {
                 assertThat(plan.weights()).isEqualTo(weights.bytes());
-                // 4 leaves of this worker: the one in work and the sums of two levels
+                // this worker has 4 leaves: the current one and the partial sums of two levels
                 assertThat(plan.gradients()).isEqualTo(3 * gradient.bytes());
             }
         });

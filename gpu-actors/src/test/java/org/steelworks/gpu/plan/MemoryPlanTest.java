@@ -50,7 +50,7 @@ class MemoryPlanTest {
         assertThat(plan.masterWeights()).isEqualTo(4 * ELEMENTS);
         assertThat(plan.computeWeights()).isZero();
         assertThat(plan.moments()).isEqualTo(8 * ELEMENTS);
-        // 8 leaves: the one in work and at most 3 partial sums.
+        // 8 leaves: the current one and at most 3 partial sums.
         assertThat(plan.gradients()).isEqualTo(4 * 4 * ELEMENTS);
         assertThat(plan.inbox()).isZero();
         assertThat(plan.total())
@@ -72,7 +72,7 @@ class MemoryPlanTest {
         assertThat(plan.computeWeights()).isEqualTo(2 * ELEMENTS + ELEMENTS);
         // roots of three others for a quarter of the buckets, and another quarter that they reduce
         assertThat(plan.inbox()).isEqualTo(3 * ELEMENTS + ELEMENTS);
-        // the leaf in work, a partial sum, and the quarter of the buckets that others read
+        // the current leaf, a partial sum, and the quarter of the buckets that others read
         assertThat(plan.gradients()).isEqualTo(2 * 4 * ELEMENTS + ELEMENTS);
     }
 

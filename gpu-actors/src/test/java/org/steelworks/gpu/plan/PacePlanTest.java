@@ -12,7 +12,7 @@ import org.steelworks.gpu.fixture.TinyModels;
 import org.steelworks.gpu.plan.PacePlan.Shape;
 import org.steelworks.gpu.plan.PacePlan.Times;
 
-/** Times are made up by the law that the plan supposes; it has to find the law again. */
+/** The timings are synthesized from the plan's cost model, whose coefficients the plan must recover. */
 class PacePlanTest {
     private static final double BASE = 0.01;
     private static final double LAYER = 0.2;
@@ -90,7 +90,7 @@ class PacePlanTest {
 
         PacePlan plan = plan(train(24, 0), 2, 1, 0.5, false);
 
-        // two leaves of three; it sums and updates half of the buckets; half a core for each thread
+        // the busier worker has two of three leaves and half of the buckets, and each thread gets half a core
         assertThat(plan.stepSeconds()).isCloseTo(2 * (4 * microBatch + update(7, 300) / 2), withinPercentage(1e-6));
     }
 

@@ -22,7 +22,10 @@ class TrafficPlanTest {
                 .withBatch(2 * leaves, 2);
     }
 
-    /** A machine's leaves are one subtree: one gradient leaves each but the primary's, and one result comes to each. */
+    /**
+     * Each machine's leaves form one subtree, so every machine except the primary's sends one gradient and receives one
+     * result.
+     */
     @ParameterizedTest
     @CsvSource({
         "8, 2, 2, 2, 1",

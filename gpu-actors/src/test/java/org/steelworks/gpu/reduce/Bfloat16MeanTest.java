@@ -15,12 +15,12 @@ import org.steelworks.gpu.fixture.OnDevice;
 import org.steelworks.gpu.tensor.DeviceTensor;
 
 class Bfloat16MeanTest {
-    /** Odd, and no multiple of a block. */
+    /** Odd, and not a multiple of the block size. */
     private static final int ELEMENTS = 1_000_003;
 
     /** Every bit pattern, with subnormal numbers, infinities and NaNs. */
     private final ByteBuffer x = words(ELEMENTS, i -> i);
-    /** Of either sign and within a factor of 2^10 of x, so that sums have ties and cancel. */
+    /** Values of either sign within a factor of 2^10 of x, so that the sums include ties and cancellation. */
     private final ByteBuffer y = words(ELEMENTS, i -> i + i % 2557 - 1278 + i % 3 * 0x8000);
 
     private final ByteBuffer result = words(ELEMENTS, i -> 0);

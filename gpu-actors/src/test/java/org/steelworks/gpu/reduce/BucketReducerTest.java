@@ -37,7 +37,7 @@ class BucketReducerTest {
 
     private final BucketPlan buckets = BucketPlan.of(table);
 
-    /** Four members with a leaf each. Roots of others are read where they lie, of every second one here. */
+    /** Reduces four members with one leaf each. Two roots are remote, one is local and one is in the inbox. */
     private List<Object> reduce(int threads) {
         LeafTree tree = new LeafTree(4);
         List<LeafRange> ranges = new ArrayList<>();
@@ -76,7 +76,7 @@ class BucketReducerTest {
         return results;
     }
 
-    /** A step may be tried again with the same roots, and the other members' roots are theirs. */
+    /** A step may be retried with the same roots, and other members' roots must never be modified. */
     @ParameterizedTest
     @ValueSource(ints = {2, 3, 4, 5, 7, 8})
     void rootsAreOnlyReadWhereTheResultLiesApart(int members) {

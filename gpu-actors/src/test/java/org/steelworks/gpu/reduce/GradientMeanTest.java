@@ -13,12 +13,12 @@ import org.steelworks.core.tensor.AlignedBuffers;
 import org.steelworks.core.tensor.DType;
 
 class GradientMeanTest {
-    /** Two parts and a short one whose length is no multiple of anything. */
+    /** Two full parts and a short one of odd length. */
     private static final int N = 2 * GradientMean.PART + 1_003;
 
     private final SplittableRandom random = new SplittableRandom(5);
 
-    /** Numbers of all magnitudes: normal ones, those without a normal exponent, zeros of both signs. */
+    /** Returns values of all magnitudes, including subnormals and signed zeros. */
     private ByteBuffer random(int length) {
         ByteBuffer buffer = AlignedBuffers.allocate(DType.F32, length);
         for (int i = 0; i < length; i++) {

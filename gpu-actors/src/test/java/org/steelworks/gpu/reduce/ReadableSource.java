@@ -8,11 +8,11 @@ import org.steelworks.core.aeron.RemoteItem;
 import org.steelworks.core.tensor.AlignedBuffers;
 import org.steelworks.core.tensor.BufferSource;
 
-/** Memory that others read whenever they get to it, unless it was renewed since. */
+/** A fake source of shared memory. Sent buffers stay readable until they are renewed. */
 final class ReadableSource implements BufferSource {
     private final List<Buffer> buffers = new ArrayList<>();
 
-    /** Bytes that there is still room for. */
+    /** The remaining capacity in bytes. */
     long room = Long.MAX_VALUE;
 
     private static final class Buffer {
@@ -29,7 +29,7 @@ final class ReadableSource implements BufferSource {
         }
     }
 
-    /** A reader's item of some bytes, as sent now. */
+    /** A reader's reference to a buffer at the version that was sent. */
     final class Sent implements RemoteItem {
         private final ByteBuffer bytes;
         private final Buffer buffer;

@@ -92,7 +92,7 @@ class ReducedMemoryTest {
 
         assertThat(source.count()).isEqualTo(before);
         assertThat(reduced.bytes(B).getFloat(0)).isEqualTo(2);
-        // what is sent is the memory apart, as bytes: the root's own would be read by its place
+        // the dedicated private buffer is sent by copy, whereas the root's memory would be read in place
         assertThat(source.shares(reduced.bytes(B))).isFalse();
         assertThat(roots.own(B, ROOT).getFloat(0)).isEqualTo(1);
     }

@@ -94,8 +94,8 @@ class CudaKernelsSystemTest {
                 "a micro-batch of 8 x 2048: %d launches, %.0f GB of traffic (%.0f GB in the head), %.1f GiB at the peak%n",
                 all.launches(""), all.traffic() / GB, head / GB, all.get("peak device bytes") / (1 << 30));
 
-        // by hand, each of 4 chunks reads or writes its 622 M logits 10 times, at 2 or 4 bytes, and the vocabulary: 102
-        // GB
+        // expected: each of 4 chunks reads or writes its 622 M logits 10 times, at 2 or 4 bytes, which is 102 GB with
+        // the LM head
         assertThat(head).isBetween(100 * GB, 130 * GB);
         assertThat(all.traffic()).isLessThan(400 * GB);
         assertThat(all.launches("")).isLessThan(4_000);

@@ -21,7 +21,7 @@ import org.steelworks.gpu.tensor.Placement;
 class CudaValuesSystemTest {
     /** Only the order of sums differs, which changes a result by about 1e-6. */
     private static final double FP32_TOLERANCE = 1e-5;
-    /** The two paths round to bf16 at different places, by up to 0.4 % each time. */
+    /** The two paths round to bf16 at different points, by up to 0.4 % each time. */
     private static final double BF16_TOLERANCE = 0.03;
 
     @ParameterizedTest

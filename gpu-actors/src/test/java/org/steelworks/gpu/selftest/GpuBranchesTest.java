@@ -11,7 +11,7 @@ import org.steelworks.gpu.fixture.OnDevice;
 import org.steelworks.gpu.kernel.KernelLibrary;
 
 /**
- * The kernel text that only a GPU runs, with real values on the CPU. Textbook attention replaces the two flash operators, so
+ * Runs the GPU-only kernel branches on the CPU with real values. Naive attention replaces the two flash operators, so
  * this checks everything around them: bounds, layouts, grouped heads and padding.
  */
 class GpuBranchesTest {

@@ -11,7 +11,7 @@ import org.steelworks.gpu.fixture.OnDevice;
 import org.steelworks.gpu.kernel.KernelLibrary;
 import org.steelworks.gpu.tensor.Placement;
 
-/** Evaluations and LoRA runs have the bits of the kernel text that their fingerprints name. */
+/** Evaluations and LoRA runs must be bit-identical to the kernel source named in their fingerprints. */
 class ReleasedKernelsTest {
     @Test
     void shouldScoreAndAdaptWithTheBitsOfTheKeptText() {

@@ -18,7 +18,7 @@ import org.steelworks.gpu.kernel.KernelLibrary;
 import org.steelworks.gpu.tensor.DeviceMissingException;
 import org.steelworks.gpu.tensor.Placement;
 
-/** The self-test with real values: a CPU with separate memory plays the device. */
+/** Runs the self-test with real values, using a CPU with separate memory as the device. */
 class SelfTestTest {
     private static final SelfTestCase STEEL = SelfTestCase.ofRun(TrainingRate.STEEL_LLM, BF16_MIXED, null);
 
@@ -37,7 +37,10 @@ class SelfTestTest {
         });
     }
 
-    /** A GPU rounds to bf16 at other places than the CPU. It is then about 1.4 times as far from it as each is from fp32. */
+    /**
+     * A GPU rounds to bf16 at different points than the CPU. Their difference is therefore about 1.4 times the error of
+     * either against fp32.
+     */
     @Test
     void leavesRoomForTheRoundingOfBf16() {
         List<SelfTestCase> cases = new ArrayList<>(SelfTestCase.all(BF16_MIXED));

@@ -34,14 +34,14 @@ import org.steelworks.gpu.fixture.TinyModels;
 import org.steelworks.gpu.kernel.KernelLibrary;
 import org.steelworks.gpu.tensor.Placement;
 
-/** A run whose device has memory of its own, on the processor's kernels: the copies must not change a bit. */
+/** Trains on a CPU with separate device memory. The extra copies must not change any bit. */
 class ApartDeviceTest {
     private static final int LENGTH = 12;
     private static final int STEPS = 3;
 
-    /** After the name of a variant, it adds an adapter. */
+    /** A variant name suffix that adds an adapter. */
     static final String LORA = "+lora";
-    /** No power of two, so that sums wait on several levels of the tree. */
+    /** Not a power of two, so that partial sums wait on several tree levels. */
     private static final int LEAVES = 5;
 
     private static final int MICRO_BATCH = 2;
@@ -78,7 +78,7 @@ class ApartDeviceTest {
         checkSame(new RunSetup(plain.run(), plain.model(), train, LENGTH, "", "", 1000, 0), ApartDeviceTest::train);
     }
 
-    /** On a GPU the memory of roots is locked until the run ends, so each new root would stay. */
+    /** On a GPU, root memory stays pinned until the run ends, so allocating new roots would leak. */
     @Test
     void shouldReuseTheHostMemoryOfRootsWhenWorkersComeAndGo() {
         RunSetup setup = setup("raw_raw_gqa2", TrainSpec.Precision.FP32);
@@ -101,7 +101,7 @@ class ApartDeviceTest {
         });
     }
 
-    /** What is done with a run, and told of it. */
+    /** Runs a scenario and returns the values to compare. */
     @FunctionalInterface
     private interface Trial {
         List<Object> run(KernelLibrary host, KernelLibrary compute, RunSetup setup)

@@ -29,7 +29,9 @@ import org.steelworks.gpu.objective.DpoLoss;
 import org.steelworks.gpu.objective.TokenObjective;
 import org.steelworks.gpu.tensor.FlatVectors;
 
-/** Three pairs of PyTorch's, whose reference is kept beside them or asked in each step. */
+/**
+ * Uses three PyTorch reference pairs, with reference log-probabilities that are either stored or computed in each step.
+ */
 class DpoWorkTest {
     private static final int PAIRS = 3;
     private static final ObjectiveSpec.Dpo DPO = new ObjectiveSpec.Dpo(0.1, 0, false, 0, "", false);

@@ -58,7 +58,7 @@ class GrpoWorkTest {
 
     private record Result(long targets, double tokens, List<Integer> sections, float[] gradient) {}
 
-    /** The smallest entropy bonus is zero in fp32, but makes every group take the whole pass. */
+    /** The smallest entropy bonus is zero in fp32, but forces a full pass for every group. */
     @ParameterizedTest
     @EnumSource(ObjectiveSpec.Mean.class)
     void groupsWithEqualRewardsGiveWhatTheirWholePassesGive(ObjectiveSpec.Mean mean) {

@@ -228,7 +228,7 @@ class LoraGoldenTest {
                     .isEqualTo(plain.getValue().buffers());
         }
 
-        /** In one pass, and with a KV cache. */
+        /** Checks the logits of a full pass and of cached decoding. */
         private void checkLibtorchLogits(KernelLibrary library) {
             try (SteelDecoder decoder = new SteelDecoder(library, table, precision);
                     DeviceVectors frozen = decoder.bind(base);
@@ -246,7 +246,7 @@ class LoraGoldenTest {
             }
         }
 
-        /** Several rows, then a single one. */
+        /** Checks a multi-token prefill and then a single token. */
         private void checkCpuDecoder(String what, PackedWeights.Source source, PackedAdapter added) throws IOException {
             PackedWeights packed = new PackedWeights(table.base(), false);
             packed.fill(source);

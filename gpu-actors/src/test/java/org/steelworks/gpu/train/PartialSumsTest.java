@@ -40,7 +40,10 @@ class PartialSumsTest {
     private final ParameterTable table = ParameterTable.of(setup.model());
     private final BucketPlan buckets = BucketPlan.of(table);
 
-    /** @param room the most leaves whose sums fit the device; with 4, the sums move between steps */
+    /**
+     * @param room the maximum number of leaves whose sums fit the device. With 4, the sums move between host and device
+     *     across steps.
+     */
     @ParameterizedTest
     @CsvSource({
         "BF16, HOST, 0",

@@ -20,19 +20,18 @@ import org.steelworks.gpu.state.StateSource;
 import org.steelworks.gpu.tensor.FlatVectors;
 
 /**
- * A training run of PyTorch's, repeated by {@link TrainStep}. A step's micro-batches are its leaves.
+ * Reproduces a PyTorch training run with {@link TrainStep}. Each micro-batch of a step is one leaf.
  *
- * @param setup of the run
- * @param variant folder of the model and its initial weights
- * @param tokens of all steps, block after block
+ * @param variant the folder with the model and its initial weights
+ * @param tokens the concatenated blocks of all steps
  */
 record ReferenceRun(RunSetup setup, String variant, int[] tokens) {
-    /** Looks at a step that was applied. */
+    /** Called after each step. */
     interface Watcher {
         void step(int step, Decision decision, RunMemory memory);
     }
 
-    /** A recipe as the reference files write it. */
+    /** Builds the setup from a recipe in the reference files' format. */
     static RunSetup setup(JsonNode recipe, double clip, TrainSpec.Precision precision, String variant) {
         int accumulate = recipe.get("accumulate").asInt();
         int microBatch = recipe.get("micro_batch").asInt();

@@ -63,7 +63,7 @@ class RolloutsTest {
                 DeviceVectors weights = decoder.bind(FlatVectors.initial(table, 5));
                 Rollouts rollouts = new Rollouts(decoder, setup, 1)) {
             try (DeviceVectors earlier = decoder.bind(FlatVectors.initial(table, 4))) {
-                // what is packed of these must not be used again
+                // the packed copy of these weights must not be reused
                 rollouts.generate(groups, earlier, ENDS, () -> false);
             }
             return rollouts.generate(groups, weights, ENDS, () -> false).stream()

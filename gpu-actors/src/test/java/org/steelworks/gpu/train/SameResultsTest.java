@@ -42,7 +42,10 @@ import org.steelworks.gpu.objective.TokenObjective;
 import org.steelworks.gpu.tensor.FlatVectors;
 import org.steelworks.gpu.tensor.Placement;
 
-/** The table of kernel results is true: a run has the bits that the text gives which its fingerprint names, here and now. */
+/**
+ * Verifies the kernel results table: on this machine, a run must be bit-identical to the kernel source named in its
+ * fingerprint.
+ */
 class SameResultsTest {
     private static final List<String> VARIANTS = List.of(
             "raw_raw",
@@ -59,8 +62,8 @@ class SameResultsTest {
     }
 
     /**
-     * The first released text, the present one, and what of it the fingerprint names: a kernel that a run used besides could
-     * change unseen.
+     * Compares the first released source, the current source and the subset covered by the fingerprint. A kernel used
+     * outside that subset could change unnoticed.
      */
     @ParameterizedTest
     @MethodSource("runs")
@@ -96,7 +99,7 @@ class SameResultsTest {
                         .toList());
     }
 
-    /** Runs of these families have the same fingerprints as others, but the older texts cannot compute them. */
+    /** These families have the same kernel fingerprints as the others, but the older sources do not support them. */
     @Test
     void shouldKeepTheBitsOfBiasesQkNormAndCutEmbeddings() {
         ModelSpec llama = TestModels.small()
@@ -194,7 +197,7 @@ class SameResultsTest {
                 new ArrayList<>(TrainingKernels.of(setup.model(), setup.objective(), setup.arithmetic()));
         kernels.add("cpu_capability");
         KernelSource all = KernelLibrary.kernelSource();
-        // a kernel stands behind those that it calls, which are fewer
+        // callees must be defined first, and they have fewer transitive callees than their callers
         String text = all.kernels(kernels).entrySet().stream()
                 .sorted(Comparator.comparingInt(
                         kernel -> all.kernels(List.of(kernel.getKey())).size()))

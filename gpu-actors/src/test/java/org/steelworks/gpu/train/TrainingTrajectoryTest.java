@@ -18,9 +18,9 @@ import org.steelworks.gpu.fixture.OnDevice;
 import org.steelworks.gpu.state.RunMemory;
 
 /**
- * Twenty steps of the original training loop by {@link TrainStep}, with its two micro-batches of a step as two leaves.
- * Bounds are the goldens' own; the strict ones for final weights leave out tensors whose gradients are near zero, where
- * Adam turns rounding into steps of the size of the learning rate.
+ * Reproduces twenty steps of Steel-LLM's training loop with {@link TrainStep}, using a step's two micro-batches as two
+ * leaves. The tolerances come from the goldens. The strict ones for final weights exclude tensors with near-zero
+ * gradients, for which Adam turns rounding errors into updates as large as the learning rate.
  */
 class TrainingTrajectoryTest {
     private final JsonNode golden = GoldenFiles.json("trajectory/trajectory.json");

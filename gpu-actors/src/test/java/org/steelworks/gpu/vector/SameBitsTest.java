@@ -27,9 +27,12 @@ import org.steelworks.core.spec.FeedForwardSpec;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.tensor.Bfloat16;
 
-/** The decoder's promise: one digest of logits for any rows, threads, vector width and JDK. */
+/** The CPU decoder's logits must have the same digest for any chunk size, thread count, vector width and JDK. */
 class SameBitsTest {
-    /** Of the scalar loops. Java defines each of their operations, so this holds on every machine. */
+    /**
+     * The digest from the scalar kernels. Java specifies each of their operations exactly, so it holds on every
+     * machine.
+     */
     private static final String DIGEST = "cd4ba2528be5b8ed85342e36489eb113";
 
     private static final int TOKENS = 150;

@@ -19,7 +19,7 @@ import org.steelworks.core.spec.LoraSpec;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.TrainSpec;
 
-/** A run with bf16 sums has the bits of one worker on every route. */
+/** A run with bf16 sums must be bit-identical to a single worker over every transport. */
 @Timeout(300)
 class Bfloat16RoutesTest {
     private static final RunSetup BF16 = setup(TrainSpec.ReduceDtype.BF16);

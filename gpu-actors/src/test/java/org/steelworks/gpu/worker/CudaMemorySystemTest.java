@@ -16,8 +16,8 @@ import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.gpu.fixture.StandIn;
 
 /**
- * A long run on the stand-in for a GPU, whose workers come and go, keeps its heap and its locked memory. The long form has
- * {@code -Dsteel.cuda.micro-batches=200000 -Dsteel.cuda.losses=20}.
+ * Checks that heap and pinned memory stay flat in a long run on the GPU stand-in while workers leave and join. For the
+ * long version, pass {@code -Dsteel.cuda.micro-batches=200000 -Dsteel.cuda.losses=20}.
  */
 @Tag("cuda")
 @ExtendWith(StandIn.OnlyCounting.class)
@@ -28,7 +28,10 @@ class CudaMemorySystemTest {
     /** Each of three workers has one subtree root, and each of two workers has two. */
     private static final int LEAVES = 6;
 
-    /** At least twelve steps for each loss, and few enough in all that their decisions hardly count. */
+    /**
+     * Gives at least twelve steps per killed worker, but few enough in total that the stored decisions barely affect
+     * the heap.
+     */
     private static final int ACCUMULATE = Math.max(1, Math.min(25, MICRO_BATCHES / (12 * LEAVES * LOSSES)));
 
     private static final int STEPS_PER_LOSS = Math.max(12, MICRO_BATCHES / (LEAVES * ACCUMULATE * LOSSES) + 1);

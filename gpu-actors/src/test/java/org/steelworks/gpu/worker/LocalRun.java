@@ -65,11 +65,11 @@ final class LocalRun implements CoordinatorPort, AutoCloseable {
     private final Map<Integer, byte[]> saved = new HashMap<>();
     private final Set<Member> idle = ConcurrentHashMap.newKeySet();
     private int streams = 1;
-    /** What the ledger would hold. */
+    /** The decisions that the ledger would contain. */
     final List<Decision> decisions = new ArrayList<>();
 
     final List<String> events = new ArrayList<>();
-    /** What the run starts from. Any base has the initial weights. */
+    /** The run's starting base. Every base yields the initial weights. */
     Base beginning = Base.initial();
     /** Buckets that workers have read from the base. */
     final AtomicInteger loads = new AtomicInteger();
@@ -81,12 +81,12 @@ final class LocalRun implements CoordinatorPort, AutoCloseable {
         this(setup, workers, replicas, true);
     }
 
-    /** @param sharing whether gradients are read in shared memory, else they are sent */
+    /** @param sharing whether gradients are read from shared memory instead of being sent */
     LocalRun(RunSetup setup, int workers, int replicas, boolean sharing) throws IOException {
         this(setup, workers, replicas, sharing, -1);
     }
 
-    /** @param wrong slot of a worker whose memory has one other bit than it was given; -1: none */
+    /** @param wrong the slot of a worker whose loaded weights get one flipped bit, or -1 for none */
     LocalRun(RunSetup setup, int workers, int replicas, boolean sharing, int wrong) throws IOException {
         this(setup, workers, replicas, wrong, Map.of("steel.aeron.share-memory", sharing), false, 2);
     }
@@ -164,13 +164,13 @@ final class LocalRun implements CoordinatorPort, AutoCloseable {
         engine.hear(new WorkerProtocol.EnterRun(setup, member));
     }
 
-    /** Takes an engine away without a word, as a killed process would go. */
+    /** Simulates a killed process: closes its engine and reports the exit to the coordinator. */
     void kill(int slot, long incarnation) {
         silence(slot, incarnation);
         machine.onExited(new Member(id(slot), incarnation), Reason.plain("killed by the test"), System.nanoTime());
     }
 
-    /** Takes an engine away, and nobody hears of it. */
+    /** Closes an engine without notifying the coordinator. */
     void silence(int slot, long incarnation) {
         engines.remove(new Member(id(slot), incarnation)).close();
     }
@@ -206,7 +206,7 @@ final class LocalRun implements CoordinatorPort, AutoCloseable {
         }
     }
 
-    /** Why its state is in doubt, or empty; such a run is driven no further. */
+    /** The reason why the run's state is suspect, or empty. Such a run is not driven any further. */
     String doubt() {
         return machine.doubt() == null ? "" : machine.doubt().reason().english();
     }
@@ -394,7 +394,7 @@ final class LocalRun implements CoordinatorPort, AutoCloseable {
                     }
                 }
                 if (otherBit && bucket.ordinal() == 0) {
-                    // of a lower one updates may leave nothing
+                    // flip a high mantissa bit, since updates could erase a lower one
                     weights.put(2, (byte) (weights.get(2) ^ 0x40));
                 }
             };

@@ -17,11 +17,11 @@ import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.core.tensor.AlignedBuffers;
 
-/** A process that trains a small model for long and says how much memory it has meanwhile. */
+/** A process that trains a small model for many steps and prints its memory usage. */
 final class LongRun {
     private LongRun() {}
 
-    /** What glibc's allocator says of itself; bytes. */
+    /** glibc's allocator statistics, with sizes in bytes. */
     @Structure.FieldOrder({
         "arena",
         "ordblks",
@@ -48,11 +48,11 @@ final class LongRun {
     }
 
     /**
-     * One worker with its data plane, its feed and its coordinator. Prints {@code step resident allocated}, both in bytes,
-     * every so many steps.
+     * Runs one worker with its data plane, feed and coordinator. Periodically prints {@code step resident allocated},
+     * with sizes in bytes.
      *
-     * @param arguments steps to leave out, steps to measure, steps after those that lose memory, every, bytes lost in each
-     *     of the latter
+     * @param arguments the warm-up steps, the normal steps, the leaking steps, the print interval, and the bytes leaked
+     *     per leaking step
      */
     @SuppressWarnings("ModifiedButNotUsed")
     public static void main(String[] arguments) throws Exception {
@@ -84,7 +84,7 @@ final class LongRun {
                 .orElseThrow();
     }
 
-    /** In chunks of the allocator that somebody holds, whether small or mapped. */
+    /** The bytes in use in the allocator, including mapped chunks. */
     private static long allocatedBytes() {
         MallInfo info = (MallInfo) Function.getFunction("c", "mallinfo2").invoke(MallInfo.class, new Object[0]);
         return info.uordblks + info.hblkhd;

@@ -16,26 +16,27 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Native memory does not grow with the number of steps. A process of its own trains after a warm-up and reads, every twenty
- * steps, its anonymous resident memory and what the allocator has handed out; the slopes of the least-squares lines
- * through them count, because single readings move with the compiler of the JVM. Its heap is of fixed size and touched at the
- * start, so that only memory outside of it can grow. Resident memory alone would not show a small leak: that
- * fills what the allocator had free.
+ * Checks that native memory does not grow with the number of steps. After a warm-up, a child process samples its
+ * anonymous resident memory and its allocated bytes every twenty steps. The test uses their least-squares slopes,
+ * because JIT compilation makes single readings noisy.
  *
- * <p>The short form is {@code TrainingPassTest}, which counts the tensors that a pass leaves open.
+ * <p>The heap is fixed and pre-touched, so only native memory can grow. Resident memory alone would miss a small leak,
+ * which first fills the allocator's free space.
+ *
+ * <p>{@code TrainingPassTest} is the quick version. It counts the tensors that a pass leaves open.
  */
 @Tag("long")
 @Timeout(600)
 class NativeMemoryTest {
     private static final int EVERY = 20;
-    /** The bound of the project: bytes per step. */
+    /** The maximum allowed growth in bytes per step. */
     private static final double SLOPE = 1_000_000.0 / 1_000;
 
     private static final int LEAK = 4096;
 
     private static final int WARM_UP = 1_000;
     private static final int STEPS = 2_000;
-    /** Steps after those in which memory is lost on purpose. */
+    /** The number of final steps that leak on purpose. */
     private static final int LEAKING = 500;
 
     private static final int RESIDENT = 1;
@@ -61,14 +62,14 @@ class NativeMemoryTest {
         assertThat(slope(sound, ALLOCATED)).isLessThan(SLOPE);
     }
 
-    /** In the same process, long after its compilers have come to rest: their memory would hide it. */
+    /** The leak starts long after JIT compilation has settled, since the compiler's memory would hide it. */
     @Test
     void aLeakOfFourKilobytesPerStepShows() {
         assertThat(slope(readings.subList(STEPS / EVERY, readings.size()), ALLOCATED))
                 .isGreaterThan(LEAK - SLOPE);
     }
 
-    /** Of the least-squares line through a column over the steps, bytes per step. */
+    /** The least-squares slope of a column, in bytes per step. */
     private static double slope(List<double[]> readings, int column) {
         double meanStep = readings.stream().mapToDouble(r -> r[0]).average().orElseThrow();
         double meanBytes =
@@ -91,7 +92,7 @@ class NativeMemoryTest {
             command.addAll(List.of("--add-opens", "java.base/" + opened + "=ALL-UNNAMED"));
         }
         command.addAll(List.of("-Xms128m", "-Xmx128m", "-Xmn64m", "-XX:+AlwaysPreTouch", "-XX:+UseSerialGC"));
-        // the second compiler's own memory comes and goes for thousands of steps
+        // disable C2, whose memory use fluctuates for thousands of steps
         command.add("-XX:TieredStopAtLevel=1");
         command.addAll(List.of("-cp", System.getProperty("java.class.path"), LongRun.class.getName()));
         for (int argument : new int[] {WARM_UP, STEPS, LEAKING, EVERY, LEAK}) {
@@ -99,7 +100,7 @@ class NativeMemoryTest {
         }
         ProcessBuilder builder =
                 new ProcessBuilder(command).redirectOutput(out.toFile()).redirectError(err.toFile());
-        // the allocator of a worker
+        // use a worker's allocator settings
         builder.environment()
                 .putAll(Map.of(
                         "MALLOC_ARENA_MAX", "1",

@@ -21,7 +21,7 @@ import org.steelworks.gpu.state.RunMemory;
 import org.steelworks.gpu.state.SnapshotPins;
 import org.steelworks.gpu.state.SnapshotSink;
 
-/** The test is the agent thread and its clock. The disk writes a bucket whenever the test lets it. */
+/** The test acts as the agent thread and its clock, and controls when the fake disk writes each bucket. */
 class SnapshotWriterTest {
     private static final long SECOND = 1_000_000_000L;
 

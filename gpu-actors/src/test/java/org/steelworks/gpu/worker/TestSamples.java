@@ -10,9 +10,9 @@ import org.steelworks.core.example.PromptSample;
 import org.steelworks.core.protocol.RunSetup;
 import org.steelworks.core.reward.RewardFunction;
 
-/** Samples of each kind of run, and rewards, that are functions of their place. */
+/** Deterministic samples and rewards for each kind of run. Samples depend only on step, leaf and position. */
 final class TestSamples {
-    /** Tokens of every prompt. */
+    /** The length of every prompt. */
     static final int PROMPT = 4;
 
     private TestSamples() {}

@@ -33,11 +33,13 @@ import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.core.testkit.Faults;
 import org.steelworks.gpu.model.MicroBatch;
 
-/** The bits promise with real kernels, real Aeron and the real state machines, in one JVM. */
+/** Tests bit-exact training with real kernels, Aeron and state machines in one JVM. */
 @Timeout(300)
 class WorkerEngineTest {
     private static final int STEPS = 23;
-    /** Closed at different steps; an engine that does not leave its run hangs in the first or second of them. */
+    /**
+     * Each run is closed at a different step. An engine that fails to leave its run hangs in the first or second run.
+     */
     private static final int CLOSED_RUNS = 12;
 
     private record Result(List<Decision> decisions, Digest128 state) {}
@@ -66,7 +68,10 @@ class WorkerEngineTest {
         }
     }
 
-    /** 2 to 4 workers with 1, 2 and as many replicas: all of them in the long form, else a third that the models take by turns. */
+    /**
+     * Returns combinations of 2 to 4 workers with 1, 2 or all replicas. The long version uses all of them. Otherwise
+     * each model gets a different third.
+     */
     private static List<int[]> crews(int turn) {
         List<int[]> crews = new ArrayList<>();
         for (int workers = 2; workers <= 4; workers++) {
@@ -250,7 +255,7 @@ class WorkerEngineTest {
     }
 
     private static Result run(RunSetup setup, int workers, int replicas) throws Exception {
-        // three of them send what others read in shared memory
+        // the three-worker runs send gradients, and the others use shared memory
         try (LocalRun run = new LocalRun(setup, workers, replicas, workers != 3)) {
             run.runToEnd();
             return new Result(List.copyOf(run.decisions), run.state());

@@ -2,13 +2,13 @@ package org.steelworks.eval.task.answer;
 
 import static org.steelworks.eval.task.answer.LetterRules.gap;
 
-/** The letter that a Chinese answer to a question of C-Eval means. */
+/** Extracts the chosen letter from a Chinese response to a C-Eval question. */
 public final class CevalAnswer {
     private static final String END = "(?:[)。.，,．、A-D：:）]|$)";
     private static final String MARK = "[是选为：:】]";
     private static final String GOOD = "(?:正确|对[的，。：]|符合)";
     private static final String FINAL = "最终答案";
-    /** What is shorter than this of a question is too common to be taken for its repetition. */
+    /** Question fragments up to this length are too common to count as a repetition of the question. */
     private static final int REPEATED = 4;
 
     private static final LetterRules SAID = new LetterRules()
@@ -25,8 +25,9 @@ public final class CevalAnswer {
     private CevalAnswer() {}
 
     /**
-     * @param response what the model wrote
-     * @param reasoned whether it was asked to think first, so that only what follows its last "final answer" counts
+     * @param response the generated text
+     * @param reasoned whether the prompt asked for a chain of thought. If so, only the text after the last "final
+     *     answer" is used.
      */
     public static Found of(String response, ChoiceItem item, boolean reasoned) {
         int last = reasoned ? response.lastIndexOf(FINAL) : -1;
@@ -42,12 +43,15 @@ public final class CevalAnswer {
                 .orElseGet(() -> Similarity.closest(text, item));
     }
 
-    /** The same of a text from which nothing is taken first, and in which a final answer is one like any other. */
+    /** Extracts the letter without preprocessing the text and without special handling of "final answer". */
     public static Found asItStands(String text, ChoiceItem item) {
         return SAID.find(text).or(() -> FIRST.find(text)).orElseGet(() -> Similarity.closest(text, item));
     }
 
-    /** A question with a gap is often repeated with the gap filled: what stood around the gap says where the answer is. */
+    /**
+     * Models often repeat a question with its blank filled in. Replaces the text before the blank with an answer marker
+     * and removes the text after it.
+     */
     private static String withoutQuestion(String answer, String question) {
         String whole = OptionTexts.withoutEnd(question, '。');
         String[] pieces = whole.substring(whole.lastIndexOf('。') + 1).split("_", -1);

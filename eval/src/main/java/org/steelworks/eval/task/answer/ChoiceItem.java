@@ -13,7 +13,7 @@ public record ChoiceItem(String source, String question, List<String> options, i
     /** The letters of the options. */
     public static final List<String> LETTERS = List.of("A", "B", "C", "D");
 
-    /** The answer to a question whose answer is not public. */
+    /** The answer index of a question whose answer is not public. */
     public static final int UNKNOWN = -1;
 
     public ChoiceItem {
@@ -29,17 +29,17 @@ public record ChoiceItem(String source, String question, List<String> options, i
         return answer != UNKNOWN;
     }
 
-    /** The right letter; empty where it is not known. */
+    /** The correct letter, or empty if it is unknown. */
     public String letter() {
         return answered() ? LETTERS.get(answer) : "";
     }
 
-    /** The same question without its first characters. */
+    /** Returns a copy without the first {@code codePoints} characters of the question. */
     public ChoiceItem without(int codePoints) {
         return new ChoiceItem(source, question.substring(question.offsetByCodePoints(0, codePoints)), options, answer);
     }
 
-    /** The same question whose options have at most that many characters, their first ones. */
+    /** Returns a copy with each option truncated to its first {@code codePoints} characters. */
     public ChoiceItem withOptionsOf(int codePoints) {
         List<String> shorter = options.stream()
                 .map(option -> length(option) <= codePoints
@@ -49,12 +49,12 @@ public record ChoiceItem(String source, String question, List<String> options, i
         return new ChoiceItem(source, question, shorter, answer);
     }
 
-    /** Characters of the longest option. */
+    /** The length of the longest option in code points. */
     public int longestOption() {
         return options.stream().mapToInt(ChoiceItem::length).max().orElse(0);
     }
 
-    /** Characters of the question. */
+    /** The length of the question in code points. */
     public int questionLength() {
         return length(question);
     }

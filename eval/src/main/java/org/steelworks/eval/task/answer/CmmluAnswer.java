@@ -5,7 +5,7 @@ import java.util.SplittableRandom;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** The letter that a Chinese answer to a question of CMMLU means. */
+/** Extracts the chosen letter from a Chinese response to a CMMLU question. */
 public final class CmmluAnswer {
     private static final LetterRules SAID = new LetterRules()
             .add("答案是X", "答案(?:选项)?[是为]：? ?([A-D])")
@@ -28,8 +28,9 @@ public final class CmmluAnswer {
     private CmmluAnswer() {}
 
     /**
-     * @param response what the model wrote
-     * @param item whose text decides where nothing else does: the original draws a letter then
+     * @param response the generated text
+     * @param item the question. If no rule matches, its text seeds a random letter. Steel-LLM also picks a random
+     *     letter then.
      */
     public static Found of(String response, ChoiceItem item) {
         if (!response.isEmpty() && response.charAt(0) >= 'A' && response.charAt(0) <= 'D') {
@@ -43,7 +44,7 @@ public final class CmmluAnswer {
                 .orElseGet(() -> drawn(item));
     }
 
-    /** The last letter in front of the word that the leftmost match ends with. */
+    /** Returns the last letter before the keyword that ends the leftmost match. */
     private static Optional<Found> lastBefore(Pattern pattern, String response, String rule) {
         Optional<Found> found = Optional.empty();
         Matcher matcher = pattern.matcher(response);

@@ -4,10 +4,10 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.steelworks.text.PythonText;
 
-/** The body of a Python function that an answer to a problem of HumanEval holds. */
+/** Extracts the Python function body from a response to a HumanEval problem. */
 public final class CodeAnswer {
     private static final String NAME_AND_ARGUMENTS = ".*?:\\n";
-    /** Up to a line that is not indented. */
+    /** Matches up to the first unindented line. */
     private static final String BODY = "(.*?)(?:\\n(?!\\n*(?:  |\\t))|$)";
 
     private static final Pattern ANY_FUNCTION = pattern("def" + NAME_AND_ARGUMENTS + BODY);
@@ -15,8 +15,8 @@ public final class CodeAnswer {
     private CodeAnswer() {}
 
     /**
-     * @param response what the model wrote
-     * @param function name of the function that was asked for
+     * @param response the generated text
+     * @param function the name of the requested function
      */
     public static Found of(String response, String function) {
         String wanted = "def[" + PythonSource.SPACE + "]+" + Pattern.quote(function) + NAME_AND_ARGUMENTS;

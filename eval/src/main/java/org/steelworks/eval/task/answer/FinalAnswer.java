@@ -6,7 +6,10 @@ import org.steelworks.text.chat.Reasoning;
 public final class FinalAnswer {
     private FinalAnswer() {}
 
-    /** Empty if the reasoning never ends. Data that was collected from DeepSeek-R1 often has only the closing tag. */
+    /**
+     * Returns the text after the reasoning, or empty if the reasoning never ends. Accepts a lone closing tag, which is
+     * common in data collected from DeepSeek-R1.
+     */
     public static String of(String text) {
         int close = text.indexOf(Reasoning.CLOSE);
         boolean lacksOpening = close >= 0 && text.lastIndexOf(Reasoning.OPEN, close) < 0;
@@ -14,7 +17,7 @@ public final class FinalAnswer {
     }
 
     /**
-     * An output that can be read without its prompt.
+     * Prepends the opening tag if it was part of the prompt, so that the output can be parsed on its own.
      *
      * @param startsInside whether the prompt has opened the reasoning block
      */

@@ -1,18 +1,18 @@
 package org.steelworks.eval.task.answer;
 
 /**
- * An answer in a text, and why it is one.
+ * An answer extracted from a response.
  *
- * @param answer a letter, or a number as it is written
- * @param rule that found it, for whoever checks a verdict
+ * @param answer a letter, a number as written, or code
+ * @param rule the name of the rule that matched, for auditing the verdict
  */
 public record Found(String answer, String rule) {
-    /** Whether the model said it; where it said nothing of the kind, the answer is drawn. */
+    /** Whether a rule matched. Otherwise the answer is an arbitrary fallback. */
     public boolean found() {
         return !rule.equals(Similarity.NONE);
     }
 
-    /** Whether it only is most like the text; nothing in that says it. */
+    /** Whether the answer was chosen only by its similarity to the response. */
     public boolean guessed() {
         return rule.equals(Similarity.LIKEST);
     }

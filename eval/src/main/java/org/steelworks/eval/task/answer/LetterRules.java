@@ -6,16 +6,18 @@ import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Patterns that are tried in order; the first that is found anywhere decides, by its leftmost match. */
+/**
+ * An ordered list of patterns. The first pattern that matches anywhere wins, and its leftmost match gives the letter.
+ */
 final class LetterRules {
-    /** As Python has them: lines end at line feeds alone, and letters of all languages make words. */
+    /** Python's regex semantics: only line feeds end lines, and word characters include all Unicode letters. */
     private static final int FLAGS = Pattern.UNIX_LINES | Pattern.UNICODE_CHARACTER_CLASS;
 
     private record Rule(String name, Pattern pattern) {}
 
     private final List<Rule> rules = new ArrayList<>();
 
-    /** @param pattern whose first group is the letter */
+    /** @param pattern a regex whose first group is the letter */
     LetterRules add(String name, String pattern) {
         rules.add(new Rule(name, Pattern.compile(pattern, FLAGS)));
         return this;
@@ -31,7 +33,7 @@ final class LetterRules {
         return Optional.empty();
     }
 
-    /** The shortest run of at most so many characters that are no letter of an option. */
+    /** Returns a lazy pattern for up to {@code most} characters other than A to D. */
     static String gap(int most) {
         return "[^A-D]{0," + most + "}?";
     }

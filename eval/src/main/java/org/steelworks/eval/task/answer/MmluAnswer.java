@@ -5,7 +5,7 @@ import static org.steelworks.eval.task.answer.LetterRules.gap;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
-/** The letter that an English answer to a question of MMLU means. */
+/** Extracts the chosen letter from an English response to an MMLU question. */
 public final class MmluAnswer {
     private static final String NOT = "(?:n't|not)";
 
@@ -23,7 +23,6 @@ public final class MmluAnswer {
 
     private MmluAnswer() {}
 
-    /** @param response what the model wrote */
     public static Found of(String response, ChoiceItem item) {
         String text = OptionTexts.toLetters(
                 response,

@@ -5,19 +5,19 @@ import java.util.OptionalDouble;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** The number that an answer to a question of GSM8K ends with. */
+/** Extracts the last number from a response to a GSM8K question. */
 public final class NumberAnswer {
     private static final double TOLERANCE = 1e-4;
 
     private static final String WHOLE = "(?:0|[1-9]\\p{Nd}{0,2}(?:,\\p{Nd}{3})*|\\p{Nd}*)?";
     private static final Pattern NUMBER =
             Pattern.compile("[+-]?(?=\\.?[0-9])" + WHOLE + "(?:\\.\\p{Nd}*)?(?=\\P{Nd}|$)", Pattern.UNIX_LINES);
-    /** What Python takes for a number: no zeros in front of a whole one. */
+    /** A valid Python number literal. Integers must not have leading zeros. */
     private static final Pattern LITERAL = Pattern.compile("-?(?:0+|[1-9][0-9]*|[0-9]*\\.[0-9]*)");
 
     private NumberAnswer() {}
 
-    /** The last number in a text, without signs of plus and marks of thousands. */
+    /** Returns the last number in a text, without a plus sign or thousands separators. */
     public static Optional<String> last(String text) {
         String found = null;
         for (Matcher matcher = NUMBER.matcher(text); matcher.find(); ) {
@@ -26,7 +26,7 @@ public final class NumberAnswer {
         return Optional.ofNullable(found).map(number -> number.replace(",", "").replace("+", ""));
     }
 
-    /** Whether two texts end with the same number; false where one of them has none. */
+    /** Whether the last numbers of two texts are equal. False if either text has no number. */
     public static boolean same(String text, String reference) {
         OptionalDouble one = value(text);
         OptionalDouble other = value(reference);

@@ -7,15 +7,15 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 
-/** Answers that say the text of an option instead of its letter. */
+/** Handles responses that quote an option's text instead of its letter. */
 final class OptionTexts {
     private OptionTexts() {}
 
     /**
-     * Puts letters in place of the options' texts, the longest text first, so that one inside another does not spoil it.
+     * Replaces option texts with their letters. Longer options go first, because one option may contain another.
      *
-     * @param core what of an option's text counts
-     * @param flags of {@link Pattern}
+     * @param core selects the part of an option's text to match
+     * @param flags {@link Pattern} flags
      */
     static String toLetters(String answer, List<String> options, Function<String, String> core, int flags) {
         String text = answer;
@@ -35,7 +35,7 @@ final class OptionTexts {
         return text;
     }
 
-    /** Without these characters at its end. */
+    /** Removes all trailing occurrences of a character. */
     static String withoutEnd(String text, char end) {
         int length = text.length();
         while (length > 0 && text.charAt(length - 1) == end) {

@@ -14,7 +14,7 @@ public final class PythonSource {
 
     private PythonSource() {}
 
-    /** With something in front of each line that is not blank. */
+    /** Prefixes each non-blank line. */
     static String indent(String text, String with) {
         return LINE_WITH_TEXT.matcher(text).replaceAll(with);
     }

@@ -2,16 +2,16 @@ package org.steelworks.eval.task.answer;
 
 import java.util.List;
 
-/** Where an answer names no letter, the option whose text is most like it. */
+/** Picks the most similar option for a response that contains no letter. */
 final class Similarity {
-    /** A verdict of nothing that the model said. */
+    /** The rule name for a response without a recognizable answer. */
     static final String NONE = "no answer found";
-    /** A verdict of a letter that the model did not say. */
+    /** The rule name for an option chosen by similarity. */
     static final String LIKEST = "most similar option";
 
     private Similarity() {}
 
-    /** The first of equally similar ones. */
+    /** Returns the most similar option. The first one wins a tie. */
     static Found closest(String answer, ChoiceItem item) {
         List<String> options = item.options();
         int best = 0;

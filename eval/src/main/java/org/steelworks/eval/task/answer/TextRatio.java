@@ -7,12 +7,12 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * How alike two texts are, from 0 to 100: the weighted ratio of the Python packages thefuzz and RapidFuzz. It rests on the
- * characters that have to be put in and taken out to make one text of the other.
+ * Computes text similarity from 0 to 100, like the weighted ratio of the Python packages thefuzz and RapidFuzz. It is
+ * based on the insertion and deletion distance.
  */
 final class TextRatio {
     private static final double WORDS = 0.95;
-    /** The longer text has so many times the characters of the shorter one. */
+    /** The length ratio from which partial matching is used. */
     private static final double MUCH_LONGER = 1.5;
 
     private static final double FAR_LONGER = 8;
@@ -34,11 +34,11 @@ final class TextRatio {
         }
         double part = longer <= FAR_LONGER ? PART : SMALL_PART;
         double ofWords = Math.max(part(sorted(a), sorted(b)), partOfWords(a, b));
-        // in the order in which the originals multiply: options may be equally similar to the last bit
+        // multiply in the same order as thefuzz and RapidFuzz, because the last bit can decide a tie between options
         return Math.max(Math.max(whole, part(a, b) * part), ofWords * WORDS * part);
     }
 
-    /** Small letters and digits, all else blanks, none at the ends. */
+    /** Lowercases the text, replaces everything except letters and digits with spaces, and trims it. */
     private static int[] letters(String text) {
         int[] points = text.toLowerCase(Locale.ROOT)
                 .codePoints()
@@ -68,7 +68,7 @@ final class TextRatio {
         return length == 0 ? 100 : 100 - 100.0 * distance / length;
     }
 
-    /** Characters to put in or take out. */
+    /** The number of insertions and deletions that turn one text into the other. */
     private static int distance(int[] a, int[] b) {
         int[] common = new int[b.length + 1];
         for (int x : a) {
@@ -82,7 +82,7 @@ final class TextRatio {
         return a.length + b.length - 2 * common[b.length];
     }
 
-    /** The shorter text beside the part of the longer one that is most like it. */
+    /** The best ratio between the shorter text and any window of the longer one. */
     private static double part(int[] a, int[] b) {
         int[] shorter = a.length <= b.length ? a : b;
         int[] longer = a.length <= b.length ? b : a;
@@ -95,7 +95,7 @@ final class TextRatio {
         return best;
     }
 
-    /** What words the two have in common counts, not how often or in which order. */
+    /** The token set ratio, which ignores word order and repetition. */
     private static double words(int[] a, int[] b) {
         Set<String> common = new TreeSet<>(split(a));
         Set<String> onlyA = new TreeSet<>(common);

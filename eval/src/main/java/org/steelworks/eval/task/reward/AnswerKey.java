@@ -3,10 +3,10 @@ package org.steelworks.eval.task.reward;
 import java.util.List;
 
 /**
- * What a data set says of the right answer to a question.
+ * The reference answer to a question.
  *
- * @param answer as it stands there
- * @param options texts of the options; empty where the row has none
+ * @param answer the answer as written in the data set
+ * @param options the option texts, or empty if the row has none
  */
 public record AnswerKey(String answer, List<String> options) {
     public AnswerKey {

@@ -8,7 +8,7 @@ import org.steelworks.eval.task.answer.ChoiceItem;
 import org.steelworks.eval.task.answer.Found;
 import org.steelworks.eval.task.answer.MmluAnswer;
 
-/** The option that an answer to a question with four of them chooses. */
+/** A reward rule that checks the letter chosen for a four-option question. */
 record ChosenLetter(Language language) implements RewardRule {
     enum Language {
         CHINESE,
@@ -29,7 +29,7 @@ record ChosenLetter(Language language) implements RewardRule {
 
     @Override
     public Optional<Found> find(String text, AnswerKey key) {
-        // without texts nothing is like them, and only letters count
+        // empty option texts never match by similarity, so only explicit letters count
         List<String> options =
                 key.options().isEmpty() ? Collections.nCopies(ChoiceItem.LETTERS.size(), "") : key.options();
         ChoiceItem item = new ChoiceItem("", "", options, ChoiceItem.UNKNOWN);

@@ -2,16 +2,16 @@ package org.steelworks.eval.task.reward;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 
-/** Scores the answer to one of the user's own examples. A row has all its fields, with the reference in {@code answer}. */
+/** Scores an answer to a user-supplied example. Each row has all its fields, with the reference in {@code answer}. */
 public interface ExampleReward extends AutoCloseable {
 
-    /** Identifies it in results. */
+    /** The reward's name in results. */
     String name();
 
-    /** Why it cannot score answers to a row, and what to do; empty if it can. */
+    /** Returns the reason and remedy if answers to the row cannot be scored, or an empty string if they can. */
     String problem(ObjectNode row);
 
-    /** An answer is correct if this is above 0. */
+    /** Returns the reward. An answer counts as correct if its reward is above 0. */
     double of(ObjectNode row, String answer);
 
     @Override

@@ -7,15 +7,15 @@ import java.util.regex.Pattern;
 import org.steelworks.eval.task.answer.Found;
 
 /**
- * The first number behind {@code "#### "}, as GSM8K writes its answers. Numbers are compared as texts, without marks of thousands:
- * {@code 72.} and {@code 72.0} are not 72.
+ * A reward rule that checks the first number after {@code "#### "}, which is GSM8K's answer format. Numbers are
+ * compared as text without thousands separators, so {@code 72.} and {@code 72.0} do not match 72.
  */
 final class MarkedNumber implements RewardRule {
     private static final Pattern MARKED = Pattern.compile("#### (-?[0-9.,]+)");
     /** Commas separate thousands, in the Western or the Indian way. */
     private static final Pattern NUMBER = Pattern.compile(
             "[-+]?(?:(?:[0-9]{1,3}(?:,[0-9]{2,3}){0,99},[0-9]{3}|[0-9]{1,400})(?:\\.[0-9]{0,400})?|\\.[0-9]{1,400})");
-    /** A marked key with the rest of a fraction, a time or a power, so that none of those is taken for its first number. */
+    /** Also captures the rest of a fraction, time or power, so that such a key is not mistaken for its first number. */
     private static final Pattern MARKED_KEY = Pattern.compile("#### (-?[0-9.,]+(?:[/:^eE][-+]?[0-9]+)?)");
 
     @Override

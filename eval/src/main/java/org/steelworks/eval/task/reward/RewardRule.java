@@ -3,23 +3,23 @@ package org.steelworks.eval.task.reward;
 import java.util.Optional;
 import org.steelworks.eval.task.answer.Found;
 
-/** Finds an answer in a text and compares it with the key. A function of its arguments. */
+/** Extracts an answer from a text and compares it with the answer key. Implementations are pure. */
 public interface RewardRule {
-    /** Why the rule cannot read a key, with what it wants; empty where it can. */
+    /** Returns why a key is invalid for this rule and what is expected, or empty if it is valid. */
     Optional<String> fault(AnswerKey key);
 
-    /** The shortest spelling of a key that the rule can read, such as 7 for 7.0 and 007; empty if the key is written that way. */
+    /** Returns the shortest spelling of a valid key, such as 7 for 7.0 and 007, or empty if the key already has it. */
     default Optional<String> canonical(AnswerKey key) {
         return Optional.empty();
     }
 
-    /** The answer that a text gives; empty where the rule finds none. */
+    /** Extracts the answer from a text, or returns empty if there is none. */
     Optional<Found> find(String text, AnswerKey key);
 
-    /** Whether what was found is the answer of a key that the rule can read. */
+    /** Whether the extracted answer matches a valid key. */
     boolean isRight(Found found, AnswerKey key);
 
-    /** The rule that a recipe names {@code grpo.reward.name}. */
+    /** Returns the rule for a recipe's {@code grpo.reward.name}. */
     static RewardRule named(String name) {
         return switch (name) {
             case "gsm8k" -> new MarkedNumber();

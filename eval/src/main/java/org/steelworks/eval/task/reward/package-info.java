@@ -1,2 +1,2 @@
-/** What an answer is worth to a model that learns from rewards: the rules of Steel-LLM's reinforcement learning. Pure. */
+/** Reward functions, following the rules of Steel-LLM's reinforcement learning. Pure. */
 package org.steelworks.eval.task.reward;

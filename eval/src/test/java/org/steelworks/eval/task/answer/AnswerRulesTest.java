@@ -21,7 +21,7 @@ class AnswerRulesTest {
         return new ChoiceItem("test", question, options, 0);
     }
 
-    /** Invented answers made of pieces at random, and what the original's functions find in them. */
+    /** Compares with the answers that Steel-LLM extracts from randomly assembled synthetic responses. */
     @Test
     void theOriginalFindsTheSame() throws IOException {
         ObjectMapper json = new ObjectMapper();
@@ -47,7 +47,7 @@ class AnswerRulesTest {
             case "ceval" ->
                 CevalAnswer.of(response, item, one.path("reasoned").asBoolean()).answer();
             case "mmlu" -> MmluAnswer.of(response, item).answer();
-            // where the original drew a letter at random, A stands for it
+            // the reference data has A wherever Steel-LLM picked a random letter
             case "cmmlu" -> {
                 Found found = CmmluAnswer.of(response, item);
                 yield found.rule().equals(Similarity.NONE) ? "A" : found.answer();

@@ -12,7 +12,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.steelworks.core.spec.ObjectiveSpec;
 import org.steelworks.eval.task.answer.Found;
 
-/** Expected letters are those of the original's functions, numbers those of its strict rule, worked by hand. */
+/** The expected letters follow Steel-LLM's functions. The expected numbers were derived from its strict rule. */
 class RewardRuleTest {
     private static final List<String> LAYERS = List.of("网络层", "会话层", "传输层", "物理层");
     private static final List<String> ANIMALS = List.of("cat", "dog.", "big dog", "fish");

@@ -14,21 +14,21 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * Which kernel texts give the same bits. A run's fingerprint names the results of the kernels that it uses, not their text:
- * a kernel that is added or written anew with equal results leaves it as it is.
+ * Groups kernel sources that produce bit-identical results. A run's fingerprint contains the group's name instead of a
+ * source digest. Adding a kernel, or rewriting one without changing its results, therefore keeps the fingerprint.
  */
 public final class KernelResults {
-    /** No table: every name is a digest of texts. */
+    /** An empty table, so every name is a source digest. */
     public static final KernelResults NONE = new KernelResults(List.of());
 
     private static final String RESOURCE = "/kernel-results.txt";
     private static final String RESULTS = "results ";
 
     /**
-     * One name of the table.
+     * A named group of equivalent kernel sources.
      *
-     * @param with kernels that a run must call to have this name
-     * @param lines {@code kernel digest} of the texts that give these results
+     * @param with the kernels that a run must call to get this name
+     * @param lines a {@code kernel digest} line for each source in the group
      */
     private record Known(String name, List<String> with, Set<String> lines) {}
 
@@ -38,7 +38,7 @@ public final class KernelResults {
         this.known = known;
     }
 
-    /** The results that are known, from the resource {@code kernel-results.txt}, which explains itself. */
+    /** Loads the table from the resource {@code kernel-results.txt}, which documents its own format. */
     public static KernelResults ofResources() {
         try (InputStream in = KernelResults.class.getResourceAsStream(RESOURCE)) {
             if (in == null) {
@@ -66,10 +66,10 @@ public final class KernelResults {
     }
 
     /**
-     * The name of what some kernels compute: that of the first results which the texts of all of them are known to give, or
-     * else a digest of these texts.
+     * Returns the name of the first group that contains the sources of all given kernels, or else a digest of those
+     * sources.
      *
-     * @param kernels by name; what they call belongs to them
+     * @param kernels the kernel names. Their callees are included transitively.
      */
     public String name(KernelSource source, Collection<String> kernels) {
         SortedMap<String, String> used = source.kernels(kernels);
@@ -81,7 +81,7 @@ public final class KernelResults {
                 .orElseGet(() -> KernelSource.digest(used));
     }
 
-    /** The lines of the table for kernels, by name and text. */
+    /** Builds the table lines for a map from kernel name to source. */
     static Set<String> lines(SortedMap<String, String> kernels) {
         Set<String> lines = new java.util.TreeSet<>();
         kernels.forEach((name, text) -> lines.add(name + " " + KernelSource.digest(new TreeMap<>(Map.of(name, text)))));

@@ -108,7 +108,7 @@ public final class KernelSource {
         return kernels;
     }
 
-    /** The same of some kernels and all that they call. */
+    /** Returns the sources of the named kernels and their transitive callees. */
     public SortedMap<String, String> kernels(Collection<String> named) {
         SortedMap<String, String> all = kernels();
         SortedMap<String, String> reached = new TreeMap<>();

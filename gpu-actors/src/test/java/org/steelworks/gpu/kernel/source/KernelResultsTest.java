@@ -72,7 +72,9 @@ class KernelResultsTest {
         assertThat(results.name(other, List.of("f"))).isEqualTo("first");
     }
 
-    /** What the table says of kept texts is true of them; whether others give the same is for SameResultsTest. */
+    /**
+     * Checks the table against the archived sources. SameResultsTest checks that other sources give the same results.
+     */
     @Test
     void shouldHaveTheTextsThatItsResultsAreNamedAfter() {
         KernelResults results = KernelResults.ofResources();
@@ -82,7 +84,7 @@ class KernelResultsTest {
         assertThat(results.name(first, pretraining)).isEqualTo(first.digest());
     }
 
-    /** Stored fine-tuning runs name their kernels by the digest of the kept texts that they used. */
+    /** Stored fine-tuning runs identify their kernels by the digest of the archived sources that they used. */
     @ParameterizedTest
     @EnumSource(names = {"SFT", "DPO", "GRPO"})
     void shouldNameFineTuningKernelsAsStoredRunsDo(RunKind kind) {
@@ -123,7 +125,7 @@ class KernelResultsTest {
         }
     }
 
-    /** The name is the digest that the first build with a head for the learnt tokens wrote. */
+    /** The expected name was written by the first build that computed logits only for target tokens. */
     @Test
     void shouldKeepTheNameOfSftRunsThatSkipUnlearntTokens() {
         ModelSpec llama = TestModels.small()

@@ -64,7 +64,7 @@ class KernelSourceTest {
                         "kernels/data.pkl", "kernels/code/__torch__.py", "kernels/constants.pkl", "kernels/version");
     }
 
-    /** The bytes that Python's pickle module reads as the object and as (). */
+    /** Python's pickle module reads the expected bytes as an empty tuple and as the module object. */
     @Test
     void picklesAreProtocolTwo() {
         assertThat(HexFormat.of().formatHex(PickleWriter.emptyTuple())).isEqualTo("8002292e");
