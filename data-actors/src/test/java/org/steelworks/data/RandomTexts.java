@@ -3,7 +3,7 @@ package org.steelworks.data;
 import java.util.List;
 import java.util.Random;
 
-/** Random texts of all of Unicode, with what operators and readers look for. */
+/** Generates random Unicode texts, mixed with fragments that trigger the operators and readers. */
 public final class RandomTexts {
     private static final String SPICES =
             "&;#<>\u001B[m@.:/()-_ \n\r\t\u0000\u001A\u0085\u2028\u3000\uFEFF\uFFFD\uD800\uDC00wWaZ0\\{}\"'|*\u00C3\u00A2\u20AC\u0153\u00C2\u00A9\u00D1\u0420\u0432\u0402";
@@ -50,10 +50,10 @@ public final class RandomTexts {
 
     private RandomTexts() {}
 
-    /** Some of its code points are halves of a surrogate pair. */
+    /** Returns a random text, which may contain unpaired surrogates. */
     public static String of(Random random, int codePoints) {
         StringBuilder out = new StringBuilder(codePoints);
-        // a text is of few kinds of characters, as real ones are
+        // Like a real text, it takes most characters from one Unicode block.
         int[] home = BLOCKS.get(random.nextInt(BLOCKS.size()));
         while (out.length() < codePoints) {
             switch (random.nextInt(8)) {

@@ -1,14 +1,17 @@
 package org.steelworks.data.clean;
 
 /**
- * An operator that compares documents with each other: of those alike, the first in the order of the inputs stays. It
- * sees a document as a signature; equal deduplicators have comparable signatures.
+ * An operator that drops duplicate documents and keeps the first in input order. Documents are compared by signature.
+ * Signatures are comparable if their deduplicators are equal.
  */
 public non-sealed interface Deduplicator extends Operator {
-    /** Length of a signature that starts with {@code first}. It is constant unless the likeness is verified. */
+    /**
+     * Returns the length of a signature that starts with {@code first}. Only {@link Likeness.Verified} signatures vary
+     * in length.
+     */
     int signatureLongs(long first);
 
-    /** What stands for {@code text}; depends on nothing else. */
+    /** Computes the signature, which depends only on {@code text}. */
     long[] signature(String text);
 
     Likeness likeness();

@@ -13,7 +13,10 @@ public non-sealed interface Filter extends Operator {
         return range().judge(measure(text));
     }
 
-    /** The same of a text that another filter has dropped: for its statistics, it is counted nowhere. */
+    /**
+     * Like {@link #judge}, but updates no counters. Used to collect statistics for a text that another filter has
+     * dropped.
+     */
     default Verdict look(String text) {
         return judge(text);
     }

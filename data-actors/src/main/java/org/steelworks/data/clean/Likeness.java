@@ -2,20 +2,20 @@ package org.steelworks.data.clean;
 
 import java.util.function.BiPredicate;
 
-/** When two signatures of a {@link Deduplicator} are alike. */
+/** The criterion by which two signatures of a {@link Deduplicator} match. */
 public sealed interface Likeness {
     /** All longs are equal. */
     record Equal() implements Likeness {}
 
     /**
-     * The one long differs in few bits. What is alike to a third is alike to each other.
+     * The signatures, one long each, are within a Hamming distance. Matches are merged transitively.
      *
-     * @param blocks into which the bits are cut to find pairs: of equal-sized sets of blocks at least one agrees in a pair,
-     *     so any number above {@code distance} finds the same pairs, with more or fewer comparisons
-     * @param distance most bits that differ
+     * @param blocks the number of blocks into which the bits are split to find candidate pairs. Any value above
+     *     {@code distance} finds the same pairs and affects only the number of comparisons.
+     * @param distance the maximum number of differing bits
      */
     record Near(int blocks, int distance) implements Likeness {
-        /** Sets of blocks to look at; more mean more sorting. */
+        /** Limits the number of block combinations, since each needs a sort. */
         private static final long MOST_SETS = 10_000;
 
         public Near {
@@ -38,7 +38,7 @@ public sealed interface Likeness {
         }
     }
 
-    /** Two longs in a row, beginning at an even place, are equal. What is alike to a third is alike to each other. */
+    /** The signatures have the same pair of longs at some even index. Matches are merged transitively. */
     record AnyPairEqual() implements Likeness {}
 
     /**

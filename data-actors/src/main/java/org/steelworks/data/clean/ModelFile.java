@@ -2,16 +2,16 @@ package org.steelworks.data.clean;
 
 import java.util.Optional;
 
-/** A file that operators were made of, and which can change while they run. Safe for any thread; may block on the disk. */
+/** A model file used by operators, which can change on disk while they run. Thread-safe. Methods may block on I/O. */
 public interface ModelFile {
     String path();
 
     /**
-     * How it differs from what it was, a sentence; empty where it does not. It is read only where it may have changed: a
-     * copy of the same content under the same name is no change.
+     * Describes in a sentence how the file has changed since it was loaded, or returns empty if it has not. The content
+     * is read only if the metadata suggests a change. Replacing the file with an identical copy is not a change.
      */
     Optional<String> change();
 
-    /** The same, reading all of it whatever the file system says of it. */
+    /** Like {@link #change}, but always reads the whole file. */
     Optional<String> changeOfContent();
 }

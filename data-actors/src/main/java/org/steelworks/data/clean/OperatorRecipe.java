@@ -9,14 +9,16 @@ import java.util.Optional;
 import org.steelworks.data.document.Document;
 
 /**
- * An ordered list of operators, applied to one document at a time. Immutable and safe for any thread; the outcome
- * depends on the document's text alone. Deduplicators come last: what they drop depends on all documents and is found when
- * the others are through. A filter computes its statistic of the text as it then is; if two filters of a
- * recipe have a statistic of one name, the later value stands in the outcome.
+ * An ordered list of operators, applied to one document at a time. Immutable and thread-safe. The outcome depends only
+ * on the document's text.
  *
- * @param name how the recipe is called in reports, such as {@code steel-text}
- * @param operators in the order in which they run
- * @param models files that they were made of, each once
+ * <p>Deduplicators come last, because duplicates are found after all documents have passed the other operators. A
+ * filter measures the output of the preceding mappers. If two filters compute a statistic with the same name, the later
+ * value is reported.
+ *
+ * @param name the name used in reports, such as {@code steel-text}
+ * @param operators the operators in execution order
+ * @param models the distinct model files that the operators use
  */
 public record OperatorRecipe(String name, List<Operator> operators, List<ModelFile> models) {
     public OperatorRecipe {
@@ -35,7 +37,7 @@ public record OperatorRecipe(String name, List<Operator> operators, List<ModelFi
         this(name, operators, List.of());
     }
 
-    /** How a model file differs from what it was when the operators were made, a sentence; empty where none does. */
+    /** Describes the first model file that has changed since the operators were created, if any. */
     public Optional<String> changedModel() {
         return models.stream().map(ModelFile::change).flatMap(Optional::stream).findFirst();
     }
@@ -57,7 +59,7 @@ public record OperatorRecipe(String name, List<Operator> operators, List<ModelFi
                 .toList();
     }
 
-    /** What a recipe made of a document. */
+    /** The result of applying a recipe to a document. */
     public sealed interface Outcome permits Kept, Dropped {
         /** The document as the last operator that ran left it. */
         Document document();
@@ -65,15 +67,15 @@ public record OperatorRecipe(String name, List<Operator> operators, List<ModelFi
         /** The statistics computed up to the end or the drop, by Data-Juicer's names, in the order computed. */
         Map<String, Double> stats();
 
-        /** Those that are names, such as {@code lang}. */
+        /** String-valued statistics, such as {@code lang}. */
         Map<String, String> labels();
     }
 
     /**
      * The document passed every filter.
      *
-     * @param changedBy names of the mappers that changed the text, in order
-     * @param signatures of the deduplicators, in order
+     * @param changedBy the names of the mappers that changed the text, in order
+     * @param signatures one signature per deduplicator, in order
      */
     public record Kept(
             Document document,
@@ -91,10 +93,9 @@ public record OperatorRecipe(String name, List<Operator> operators, List<ModelFi
     }
 
     /**
-     * A filter dropped the document; no later operator saw it.
+     * A filter dropped the document, and the later operators were skipped.
      *
-     * @param operator name of the filter
-     * @param verdict what the filter said
+     * @param operator the name of the filter
      */
     public record Dropped(
             Document document, String operator, Verdict verdict, Map<String, Double> stats, Map<String, String> labels)
@@ -105,9 +106,9 @@ public record OperatorRecipe(String name, List<Operator> operators, List<ModelFi
         }
     }
 
-    /** Sees what operators do, each known by its place in the recipe. */
+    /** Receives the operators' results. An operator is identified by its index in the recipe. */
     public interface Observer {
-        /** Looks away. */
+        /** Ignores all events. */
         Observer NONE = new Observer() {
             @Override
             public void mapped(int operator, Document document, String before, String after) {}
@@ -117,13 +118,13 @@ public record OperatorRecipe(String name, List<Operator> operators, List<ModelFi
         };
 
         /**
-         * A mapper changed a text.
+         * Called when a mapper has changed a text.
          *
-         * @param document as it was given to the recipe
+         * @param document the unmodified input document
          */
         void mapped(int operator, Document document, String before, String after);
 
-        /** A filter judged a text. */
+        /** Called when a filter has evaluated a text. */
         void judged(int operator, Document document, String text, Verdict verdict);
     }
 
@@ -133,10 +134,9 @@ public record OperatorRecipe(String name, List<Operator> operators, List<ModelFi
     }
 
     /**
-     * The same under the eyes of an observer.
+     * Runs the operators and reports their results to {@code observer}.
      *
-     * @param allStatistics whether the statistics of a dropped document are those of all filters, the later ones of the text as
-     *     it was dropped; where a mapper would still come, the filters behind it have none
+     * @param allStatistics whether a dropped document is also measured by the remaining filters, up to the next mapper
      */
     public Outcome run(Document document, Observer observer, boolean allStatistics) {
         String text = document.text();

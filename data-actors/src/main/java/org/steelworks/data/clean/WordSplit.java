@@ -2,8 +2,8 @@ package org.steelworks.data.clean;
 
 import java.util.function.Consumer;
 
-/** Cuts a text into words. Implementations are safe for any thread. */
+/** Splits a text into words. Implementations are thread-safe. */
 public interface WordSplit {
-    /** Gives the words in order; none is empty. */
+    /** Passes each word to the consumer, in order. Words are never empty. */
     void each(String text, Consumer<String> word);
 }

@@ -1,15 +1,14 @@
 package org.steelworks.data.document;
 
 /**
- * One text on its way from a raw file to token shards.
+ * One text in the preprocessing pipeline, identified by its source and index.
  *
- * @param source the raw file it came from, relative to the input root, with forward slashes
- * @param index number of the record in that file, from 0; together with {@code source} it identifies the document
- * @param text the text as the latest stage left it; never null
+ * @param source the raw file, relative to the input root, with forward slashes
+ * @param index the 0-based record index in that file
+ * @param text the output of the latest stage, never null
  */
 public record Document(String source, long index, String text) {
 
-    /** The same document with another text. */
     public Document withText(String newText) {
         return new Document(source, index, newText);
     }

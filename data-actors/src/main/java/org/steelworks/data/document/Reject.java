@@ -1,12 +1,12 @@
 package org.steelworks.data.document;
 
 /**
- * A record that could not become a {@link Document}: it goes to the quarantine with its place and cause.
+ * A record that is quarantined because it could not be converted to a {@link Document}.
  *
  * @param source the raw file, relative to the input root
- * @param line line number in the file, from 1; 0 where the format has no lines
- * @param reason what is wrong and what was expected, one sentence
- * @param excerpt the first characters of the offending record, at most {@value #EXCERPT_CHARS}
+ * @param line the 1-based line number, or 0 if the format has no lines
+ * @param reason one sentence on what is wrong and what was expected
+ * @param excerpt the first characters of the record, at most {@value #EXCERPT_CHARS}
  */
 public record Reject(String source, long line, String reason, String excerpt) {
     /** Longest excerpt kept, in UTF-16 units. */

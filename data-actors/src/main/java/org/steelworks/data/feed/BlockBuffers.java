@@ -4,7 +4,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.Deque;
 
-/** The buffers between a run's shards and the logs of its members: as many as were made, never more. One thread. */
+/** A fixed pool of buffers that hold leaves between the disk read and the send. Not thread-safe. */
 final class BlockBuffers {
     private final Deque<ByteBuffer> free = new ArrayDeque<>();
     private final int count;
@@ -23,7 +23,7 @@ final class BlockBuffers {
         return count;
     }
 
-    /** Length of each. */
+    /** The size of each buffer. */
     int bytes() {
         return bytes;
     }
@@ -32,7 +32,7 @@ final class BlockBuffers {
         return free.size();
     }
 
-    /** An empty buffer, null while all are in use. */
+    /** Returns a cleared buffer, or null if all are in use. */
     ByteBuffer take() {
         ByteBuffer buffer = free.pollFirst();
         return buffer == null ? null : buffer.clear();

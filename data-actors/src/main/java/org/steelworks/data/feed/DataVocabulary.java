@@ -14,7 +14,7 @@ import org.steelworks.data.shard.PackedWith;
 import org.steelworks.data.shard.ShardDamage;
 import org.steelworks.data.shard.ShardListing;
 
-/** Wire ids of what a run and its shard supervisor tell one another. */
+/** Kryo IDs of the messages between a run and its shard supervisor. */
 public final class DataVocabulary implements KryoVocabulary {
     private static final int FIRST = 512;
 

@@ -15,12 +15,13 @@ import org.steelworks.core.aeron.Endpoint;
 import org.steelworks.core.id.RunId;
 
 /**
- * Sends the blocks of any number of runs to their workers, against their requests, from a thread of its own with one data
- * plane. Methods are for any thread.
+ * Serves workers' requests for training data, for any number of runs, on one thread with one data plane. Thread-safe.
  *
- * <p>Delivery: each leaf that a member of the current generation asks for is sent once its stream has a reader and room,
- * and reads start with the nearest step. A leaf may be lost with its stream, and requests beyond {@link FeedLimits#stepsPerMember} are turned
- * away, so a worker asks again for what it lacks. Requests of another generation are refused.
+ * <p>A requested leaf is sent once the member's stream is connected and has capacity. Earlier steps are read first.
+ * Requests from generations other than the current one are rejected.
+ *
+ * <p>Delivery is not guaranteed. A leaf can be lost with its stream, and requests beyond
+ * {@link FeedLimits#stepsPerMember} are dropped. Workers must therefore request missing leaves again.
  */
 public final class FeedAgent implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(FeedAgent.class);
@@ -37,12 +38,12 @@ public final class FeedAgent implements AutoCloseable {
     }
 
     /**
-     * Opens the data plane on this thread, then starts the agent's.
+     * Opens the data plane on the calling thread, then starts the agent's thread.
      *
-     * @param open makes the data plane that gives what it receives to the sink; called again where that is lost, for one at
-     *     the same endpoint
-     * @param idle of the agent's thread
-     * @throws org.steelworks.core.aeron.DataPlaneLost when no media driver answers
+     * @param open creates a data plane that delivers to the given sink. If the data plane is lost, this is called again
+     *     and must use the same endpoint.
+     * @param idle the idle strategy of the agent's thread
+     * @throws org.steelworks.core.aeron.DataPlaneLost if no media driver responds
      */
     public static FeedAgent start(Function<ChunkSink, DataPlane> open, IdleStrategy idle, FeedLimits limits) {
         FeedAgent agent = new FeedAgent(open, idle, limits);
@@ -56,22 +57,22 @@ public final class FeedAgent implements AutoCloseable {
     }
 
     /**
-     * Feeds a generation of a run from now on, in place of an older one; an older or equal one changes nothing.
+     * Starts serving a generation of a run. The order is ignored unless its generation is newer than the current one.
      *
-     * @param failed called at most once per order, on the agent's thread, with the reason when a shard was changed or
-     *     removed, a member cannot be reached, or the agent ended; nothing of the run is sent afterwards. The same source
-     *     is never read again
-     * @return false when too many commands wait; nothing changed then
+     * @param failed receives the reason if a shard was changed or removed, a member is unreachable, or the agent
+     *     stopped. It is called at most once per order, on the agent's thread. The run then gets no more data, and a
+     *     failed source is not read again.
+     * @return false if the command queue is full, in which case nothing changes
      */
     public boolean serve(FeedOrder order, Consumer<String> failed) {
         return inbox.offer(new FeedInbox.Serve(order, failed));
     }
 
     /**
-     * Feeds the run no longer.
+     * Stops serving a run.
      *
-     * @return done when nothing of the run is sent any more, so that its shards may be closed; failed when too many commands
-     *     wait and the run goes on
+     * @return completes once sending has stopped and the shards may be closed. Fails if the command queue is full, in
+     *     which case the run is still served.
      */
     public CompletionStage<Void> stopServing(RunId run) {
         CompletableFuture<Void> done = new CompletableFuture<>();
@@ -90,7 +91,7 @@ public final class FeedAgent implements AutoCloseable {
         return duty.plane().counters();
     }
 
-    /** Ends the thread and the data plane, waiting for both; runs are not told. */
+    /** Stops the thread and the data plane, and waits for both. Runs are not notified. */
     @Override
     public void close() {
         runner.close();

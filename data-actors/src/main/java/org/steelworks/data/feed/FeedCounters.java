@@ -2,23 +2,23 @@ package org.steelworks.data.feed;
 
 import java.util.concurrent.atomic.AtomicLongArray;
 
-/** What a feed agent has done since its start, over all runs. Written by its thread, read by any. */
+/** A feed agent's cumulative counters over all runs. Written by the agent's thread and readable from any thread. */
 public final class FeedCounters {
-    /** What is counted. */
+    /** The available counters. */
     public enum Counter {
-        /** Leaves asked for. */
+        /** Leaves requested. */
         ASKED,
-        /** Of those, leaves that were already waiting or on their way to that member. */
+        /** Requested leaves that were already queued or in flight to the same member. */
         REPEATED,
-        /** Of those, leaves turned away because the member waits for too many; the nearest steps are kept. */
+        /** Requested leaves dropped because the member's queue was full. The earliest steps are kept. */
         TURNED_AWAY,
-        /** Requests that no leaf of the run answers: not decodable, or of leaves or steps that do not exist. */
+        /** Invalid requests: undecodable, or for leaves or steps that do not exist. */
         SENSELESS,
         /** Leaves read from shards. */
         READ,
-        /** Leaves whose bytes are all in a member's log. */
+        /** Leaves written completely to a member's Aeron log buffer. */
         LOGGED,
-        /** Leaves given up on the way: the generation ended, or the member is gone. */
+        /** Leaves abandoned in flight because the generation ended or the member left. */
         DROPPED
     }
 

@@ -24,9 +24,10 @@ import org.steelworks.data.feed.FeedCounters.Counter;
 import org.steelworks.data.shard.BlockSource;
 
 /**
- * What the thread of a {@link FeedAgent} does: takes commands and requests, has shards read, sends blocks. A run whose shard
- * cannot be read is left at once. A data plane that is lost, as when this process stood still for long, is opened again;
- * whatever else goes wrong ends the agent and all its runs.
+ * The duty cycle of a {@link FeedAgent}: handles commands and requests, starts shard reads, and sends blocks.
+ *
+ * <p>A run with an unreadable shard is dropped immediately. A lost data plane, for example after a long process pause,
+ * is reopened. Any other error stops the agent and fails all its runs.
  */
 final class FeedDuty implements Agent, ChunkSink {
     private static final Logger LOG = LoggerFactory.getLogger(FeedDuty.class);
@@ -49,7 +50,7 @@ final class FeedDuty implements Agent, ChunkSink {
     private FeedPeers peers;
     private String end = "the feed of this node was closed; start its node again";
 
-    /** A run that was left because of what its data are. */
+    /** A data error that stopped a run. */
     private record Failure(BlockSource source, String reason) {}
 
     FeedDuty(Function<ChunkSink, DataPlane> open, FeedInbox inbox, FeedLimits limits, FeedCounters counters) {
@@ -82,7 +83,7 @@ final class FeedDuty implements Agent, ChunkSink {
 
     private int work() {
         try {
-            // the data plane first: it finds out that it is lost before a command is taken
+            // Poll the data plane first, so that its loss is detected before a command is dequeued.
             return plane.doWork() + takeCommands() + reader.poll() + send();
         } catch (DataPlaneLost lost) {
             runs.values().forEach(FeedRun::retire);

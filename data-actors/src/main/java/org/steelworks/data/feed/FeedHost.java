@@ -17,27 +17,29 @@ import org.steelworks.core.kryo.WireMessage;
 import org.steelworks.data.shard.ShardCopies;
 
 /**
- * Feeds runs from one node: has a {@link ShardSupervisor} for each run that it was asked to {@link Feed}, for one asker at
- * a time. The newest asker is the run's coordinator, unless its fencing number is older; the supervisor of another one is
- * ended first. That of an asker that is gone ends too, after a while where a successor may come. {@link Feed} may be repeated.
+ * Serves training data from one node, with one {@link ShardSupervisor} per run. {@link Feed} is idempotent.
+ *
+ * <p>Each run has one requester at a time. A new requester replaces the current one unless its fencing number is lower,
+ * and the old supervisor is stopped first. A supervisor also stops when its requester terminates, after a grace period
+ * if the requester was remote.
  */
 public final class FeedHost extends AbstractBehavior<FeedHost.Command> {
-    /** Under which hosts of nodes with the role {@code data} are registered. */
+    /** The receptionist key of the hosts on nodes with the role {@code data}. */
     public static final ServiceKey<Command> KEY = ServiceKey.create(Command.class, "feed-hosts");
 
     /** Far more runs than train at once. */
     static final int MOST_RUNS = 64;
 
-    /** Workers train on while another control node takes their run over, and need blocks for that. */
+    /** Workers keep training, and need data, while another control node takes over their run. */
     private static final Duration SUCCESSOR_WITHIN = Duration.ofMinutes(1);
 
-    /** To a host. */
+    /** A message to a host. */
     public sealed interface Command permits Feed, Over, AskerGone {}
 
     /**
-     * Open the shards of a run and tell the asker how it goes.
+     * Opens the shards of a run and sends the outcome to {@code replyTo}.
      *
-     * @param fence fencing number of the scheduler that started the asker: one of an older scheduler is refused
+     * @param fence the fencing number of the requester's scheduler. Requests from older schedulers are rejected.
      */
     public record Feed(ShardRequest request, long fence, ActorRef<ShardSupervisor.Answer> replyTo)
             implements Command, WireMessage {}
@@ -50,11 +52,11 @@ public final class FeedHost extends AbstractBehavior<FeedHost.Command> {
         private final ActorRef<ShardSupervisor.Command> supervisor;
         private final ActorRef<ShardSupervisor.Answer> asker;
         private long fence;
-        /** Who comes once the supervisor has ended; it was told to as soon as this is known. */
+        /** The request to serve once the current supervisor, which is already stopping, has terminated. */
         private Feed next;
 
         private boolean ending;
-        /** Whether its asker is gone. */
+        /** Whether the requester has terminated. */
         private boolean orphan;
 
         Held(ActorRef<ShardSupervisor.Command> supervisor, Feed feed) {
@@ -77,12 +79,12 @@ public final class FeedHost extends AbstractBehavior<FeedHost.Command> {
     private final Map<RunId, Held> held = new HashMap<>();
 
     /**
-     * A host.
+     * Creates a host.
      *
-     * @param agent of the node; outlives the actor
-     * @param copies where the node has shards
-     * @param node its name
-     * @param forAll whether all of the cluster's runs may be fed from here
+     * @param agent the node's feed agent, which outlives the actor
+     * @param copies locates the shards on this node
+     * @param node the node's name
+     * @param forAll whether to register with the receptionist and serve any run in the cluster
      */
     public static Behavior<Command> create(FeedAgent agent, ShardCopies copies, String node, boolean forAll) {
         return Behaviors.setup(context -> new FeedHost(context, agent, copies, node, forAll));

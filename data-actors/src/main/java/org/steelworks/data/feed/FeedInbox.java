@@ -6,14 +6,14 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.steelworks.core.id.RunId;
 
-/** What other threads want of the agent; bounded, and nothing is lost when the agent ends. Any thread. */
+/** The agent's bounded command queue. Commands are still answered after the agent stops. Thread-safe. */
 final class FeedInbox {
     sealed interface Command {}
 
-    /** @param failed told why the run is not served any more */
+    /** @param failed receives the reason if serving fails */
     record Serve(FeedOrder order, Consumer<String> failed) implements Command {}
 
-    /** @param done completed once nothing of the run is sent any more */
+    /** @param done completed once sending has stopped */
     record Stop(RunId run, CompletableFuture<Void> done) implements Command {}
 
     private final int max;
@@ -24,7 +24,7 @@ final class FeedInbox {
         this.max = max;
     }
 
-    /** @return false when too many wait */
+    /** Returns false if the queue is full. */
     boolean offer(Command command) {
         String refusal;
         synchronized (this) {
@@ -41,12 +41,12 @@ final class FeedInbox {
         return true;
     }
 
-    /** The next one, null if none waits. */
+    /** Returns the next command, or null if the queue is empty. */
     synchronized Command poll() {
         return queue.poll();
     }
 
-    /** The agent reads nothing any more; commands from now on are answered with {@code reason}. */
+    /** Closes the queue. Pending and future commands are answered with {@code reason}. */
     void end(String reason) {
         synchronized (this) {
             end = reason;

@@ -1,17 +1,17 @@
 package org.steelworks.data.feed;
 
 /**
- * What feeding may take at most.
+ * Resource limits of the feed.
  *
- * @param buffers leaves of one run between disk and log
- * @param bufferBytes memory of those; a single leaf may be larger
- * @param stepsPerMember whole steps whose leaves one member may be waiting for; below one step a member that asks again
- *     for all it lacks would get the same leaves for ever
- * @param commands commands of other threads that wait for the agent
- * @param readers threads that read shards for all runs; each has at most one file open
+ * @param buffers the maximum number of buffered leaves per run
+ * @param bufferBytes the maximum total size of those buffers, unless a single leaf is larger
+ * @param stepsPerMember the size of a member's request queue, in whole steps. With less than a step, a member that
+ *     repeats all its requests would receive the same leaves forever.
+ * @param commands the capacity of the agent's command queue
+ * @param readers the number of shard reader threads for all runs. Each has at most one file open.
  */
 public record FeedLimits(int buffers, long bufferBytes, int stepsPerMember, int commands, int readers) {
-    /** 64 MiB a run; workers ask for fewer than 8 steps ahead. */
+    /** Allows 64 MiB per run. Workers prefetch fewer than 8 steps. */
     public static final FeedLimits STANDARD = new FeedLimits(64, 64L << 20, 8, 256, 32);
 
     public FeedLimits {
@@ -21,12 +21,12 @@ public record FeedLimits(int buffers, long bufferBytes, int stepsPerMember, int 
         }
     }
 
-    /** Leaves that a member may be waiting for, of a run with so many leaves a step. */
+    /** Returns the capacity of a member's request queue, given the number of leaves per step. */
     int waitingPerMember(int leaves) {
         return (int) Math.min(Integer.MAX_VALUE, (long) stepsPerMember * leaves);
     }
 
-    /** Buffers that fit, at least one. */
+    /** Returns the number of buffers within the limits, which is at least one. */
     int buffersOf(int leafBytes) {
         return (int) Math.max(1, Math.min(buffers, bufferBytes / leafBytes));
     }

@@ -6,18 +6,18 @@ import java.util.Set;
 import java.util.TreeSet;
 import org.steelworks.core.aeron.PeerId;
 
-/** What one member of a generation has asked for and not got: nearest step first, each leaf once, bounded. One thread. */
+/** A bounded, deduplicated queue of one member's outstanding leaf requests, earliest step first. Not thread-safe. */
 final class FeedMember {
-    /** A leaf that is asked for. */
+    /** A request for one leaf. */
     record Ask(long step, int leaf) {}
 
-    /** What became of a request for a leaf. */
+    /** The result of enqueuing a request. */
     enum Taken {
-        /** It waits. */
+        /** The request was queued. */
         WAITS,
-        /** It waited or was on its way already. */
+        /** The leaf was already queued or in flight. */
         REPEATED,
-        /** It, or one of a later step, was turned away. */
+        /** The queue was full, so this request or one for a later leaf was dropped. */
         CROWDED
     }
 
@@ -49,7 +49,7 @@ final class FeedMember {
         return Taken.CROWDED;
     }
 
-    /** The most urgent leaf, null if none waits. */
+    /** Returns the earliest requested leaf, or null if there is none. */
     Ask next() {
         return waiting.isEmpty() ? null : waiting.first();
     }
@@ -58,12 +58,14 @@ final class FeedMember {
         return waiting.size();
     }
 
-    /** Whether another item may join the {@code queued} ones of the member's stream and those that are being read. */
+    /**
+     * Whether another read may start, given the {@code queued} items in the member's stream and the reads in progress.
+     */
     boolean hasRoom(int queued, int share) {
         return queued + reading < Math.min(share, room);
     }
 
-    /** The stream took no more than {@code queued} items: no reading from disk for more. */
+    /** Records that the stream applied back pressure at {@code queued} items, which limits later read-ahead. */
     void refusedBeyond(int queued) {
         room = Math.max(1, queued);
     }
@@ -81,13 +83,13 @@ final class FeedMember {
         reading--;
     }
 
-    /** The stream did not take it. */
+    /** Requeues a leaf that the stream rejected. */
     void undo(Ask ask) {
         sending.remove(ask);
         waiting.add(ask);
     }
 
-    /** Its memory is free; if the member lacks it still, it asks again. */
+    /** Marks a leaf as no longer in flight. If it was lost, the member will request it again. */
     void end(Ask ask) {
         sending.remove(ask);
     }

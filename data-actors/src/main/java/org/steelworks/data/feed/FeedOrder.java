@@ -9,13 +9,13 @@ import org.steelworks.data.plan.SampleRange;
 import org.steelworks.data.shard.BlockSource;
 
 /**
- * Whom to feed with what in one generation of a run.
+ * The recipients and data of one generation of a run.
  *
- * @param members in the order of the generation: a request's sender is an index of this list
- * @param endpoints where they receive, in the same order
- * @param source stays readable until {@link FeedAgent#stopServing} is done
- * @param plan which samples a leaf consists of
- * @param validation what a validation reads, or null; as long readable as {@code source}
+ * @param members the members in generation order. A request identifies its sender by an index into this list.
+ * @param endpoints the members' endpoints, in the same order
+ * @param source the training data, which must stay readable until {@link FeedAgent#stopServing} completes
+ * @param plan maps leaves to samples
+ * @param validation the validation data, or null. Must stay readable as long as {@code source}.
  */
 public record FeedOrder(
         RunId run,
@@ -25,15 +25,14 @@ public record FeedOrder(
         BlockSource source,
         FeedPlan plan,
         Validation validation) {
-    /** Step under which members ask for batches of a validation as if they were leaves; steps of training count from 1. */
+    /** Members request validation batches as the leaves of this step. Training steps start at 1. */
     static final long VALIDATION_STEP = 0;
 
     /**
-     * The batches of a validation: the first samples of its sets.
+     * The validation batches, which hold the first samples of the validation sets.
      *
-     * @param source of the validation sets
-     * @param batches how many
-     * @param sequences of each
+     * @param batches the number of batches
+     * @param sequences the number of sequences per batch
      */
     public record Validation(BlockSource source, int batches, int sequences) {}
 
@@ -47,19 +46,19 @@ public record FeedOrder(
         leafBytes(source.blockLength(), plan);
     }
 
-    /** What a leaf of a step, or a batch of the validation, consists of. */
+    /** Returns the samples of a leaf or validation batch. */
     SampleRange samples(long step, int leaf) {
         return step == VALIDATION_STEP
                 ? new SampleRange((long) leaf * validation.sequences(), validation.sequences())
                 : plan.leaf(step, leaf);
     }
 
-    /** Where those samples are. */
+    /** Returns the training or validation source, depending on the step. */
     BlockSource source(long step) {
         return step == VALIDATION_STEP ? validation.source() : source;
     }
 
-    /** Leaves of a step, or batches of the validation; none before the first step without one. */
+    /** Returns the number of leaves or validation batches in a step, or 0 if the step does not exist. */
     int leaves(long step) {
         if (step == VALIDATION_STEP) {
             return validation == null ? 0 : validation.batches();
@@ -67,7 +66,7 @@ public record FeedOrder(
         return step < VALIDATION_STEP ? 0 : plan.leaves();
     }
 
-    /** Length of a leaf's frame, which a batch of the validation does not exceed. */
+    /** The size of a leaf's frame. A validation batch is never larger. */
     int leafBytes() {
         return leafBytes(source.blockLength(), plan);
     }

@@ -8,7 +8,10 @@ import org.steelworks.core.aeron.DataPlane;
 import org.steelworks.core.aeron.Endpoint;
 import org.steelworks.core.aeron.PeerId;
 
-/** Streams to members: a process that goes from one run to the next keeps its stream while either needs it. One thread. */
+/**
+ * Reference-counts the streams to members, so that a process keeps its stream when it moves between runs. Not
+ * thread-safe.
+ */
 final class FeedPeers {
     private final DataPlane plane;
     private final Map<PeerId, Integer> uses = new HashMap<>();
@@ -18,9 +21,9 @@ final class FeedPeers {
     }
 
     /**
-     * Opens streams to all of them, or to none.
+     * Opens streams to all the peers, or to none on failure.
      *
-     * @throws IllegalArgumentException if one of them cannot be reached from here
+     * @throws IllegalArgumentException if a peer is unreachable
      */
     void take(List<PeerId> peers, List<Endpoint> endpoints) {
         List<PeerId> taken = new ArrayList<>();
@@ -36,7 +39,7 @@ final class FeedPeers {
         }
     }
 
-    /** Ends the streams that nobody else uses. */
+    /** Releases the streams and closes those that are no longer used. */
     void giveBack(List<PeerId> peers) {
         for (PeerId peer : peers) {
             if (uses.merge(peer, -1, Integer::sum) == 0) {

@@ -15,8 +15,8 @@ import org.steelworks.data.feed.FeedCounters.Counter;
 import org.steelworks.data.feed.FeedMember.Ask;
 
 /**
- * One generation of a run as the agent feeds it: members take turns, each has its share of the buffers, so that one that
- * does not read holds up no other. One thread.
+ * Serves one generation of a run. Members are served round-robin, and each is limited to its share of the buffers, so a
+ * stalled member cannot block others. Not thread-safe.
  */
 final class FeedRun {
     private final FeedOrder order;
@@ -30,7 +30,7 @@ final class FeedRun {
     private int turn;
     private IOException failure;
 
-    /** The reading threads look at it too. */
+    /** Also read by the reader threads. */
     private volatile boolean retired;
 
     FeedRun(
@@ -62,12 +62,12 @@ final class FeedRun {
         return buffers;
     }
 
-    /** Whether a request is one of a member of this generation. */
+    /** Whether a request comes from a member of this generation. */
     boolean concerns(FrameKey key) {
         return key.generation() == order.generation() && key.sender() >= 0 && key.sender() < members.size();
     }
 
-    /** Notes what a member wants; of a request for more than may wait at all only the nearest leaves. */
+    /** Queues a member's requests. A range larger than the queue is truncated to its earliest leaves. */
     void onCredit(int sender, CreditFrame credit) {
         LeafRange leaves = credit.leaves();
         boolean mixed = credit.firstStep() == FeedOrder.VALIDATION_STEP && credit.endStep() > credit.firstStep() + 1;
@@ -100,10 +100,10 @@ final class FeedRun {
     }
 
     /**
-     * Starts to read what its members wait for, as far as streams and buffers have room. Each leaf is sent once it is read.
+     * Starts reading requested leaves while streams and buffers have capacity. Each leaf is sent once it is read.
      *
-     * @return leaves started
-     * @throws IOException when a shard cannot be read as it was
+     * @return the number of reads started
+     * @throws IOException if a shard is unreadable or has changed
      */
     int send(DataPlane plane) throws IOException {
         int started = 0;

@@ -50,7 +50,7 @@ final class LeafReader implements AutoCloseable {
             ByteBuffer into,
             BooleanSupplier wanted,
             Consumer<Throwable> done) {
-        // on this thread, because the original order is quick only when it is read forwards
+        // Resolve the addresses on this thread, because Steel-LLM's sample order is only fast when read sequentially.
         List<BlockAddress> addresses = source.addresses(samples);
         int blockBytes = source.blockLength() * Integer.BYTES;
         int group = Math.max(1, TASK_BYTES / blockBytes);

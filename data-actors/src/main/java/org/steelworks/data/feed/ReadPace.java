@@ -4,7 +4,7 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongConsumer;
 import org.steelworks.core.digest.Sha256;
 
-/** Slows a reading thread down to a rate. It is given the length of each piece that was read. */
+/** Limits a thread's read rate. Call it with the size of each read. */
 final class ReadPace implements LongConsumer {
     private final long bytesPerSecond;
     private long dueNs = System.nanoTime();

@@ -15,22 +15,24 @@ import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
 import org.steelworks.data.plan.FeedRule;
 
 /**
- * Has one node open the shards of a run and feed it when told to, and says how the node stands. What may have been lost on
- * the way is sent again until it is answered. Ends when the node is gone; the node's supervisor ends with this actor.
+ * A proxy for one node that can feed a run. It has the node open the shards, forwards commands, and reports the node's
+ * status. Requests are resent until they are answered.
+ *
+ * <p>This actor stops when the node terminates, and the node's supervisor stops after this actor does.
  */
 final class RemoteFeed extends AbstractBehavior<RemoteFeed.Command> {
-    /** Between questions whether the supervisor is alive. */
+    /** The interval between pings to the supervisor. */
     static final Duration PING = Duration.ofMillis(500);
 
-    /** A node that feeds has been silent for so long: another one may take over, long before a step is overdue. */
+    /** After this much silence, another node may take over. It is well below the step timeout. */
     static final long SILENT_NS = 3_000_000_000L;
 
-    /** Pings between two repetitions of what is not answered. */
+    /** Unanswered requests are resent after this many pings. */
     private static final int REPEAT = 4;
 
     /**
-     * Pings between two repetitions to a node that is reading the shards: that may take hours, and a request that lists tens
-     * of thousands of shards has megabytes.
+     * The resend interval, in pings, while the node opens the shards. That can take hours, and a request that lists
+     * tens of thousands of shards is several megabytes.
      */
     private static final int REPEAT_TO_READER = 60;
 
@@ -40,25 +42,25 @@ final class RemoteFeed extends AbstractBehavior<RemoteFeed.Command> {
 
     private record Tick() implements Command {}
 
-    /** Feed a generation; the newest counts. */
+    /** Serves a generation, replacing any earlier one. */
     record Serve(ShardSupervisor.Serve order) implements Command {}
 
-    /** Open further shards; the answer is passed on. */
+    /** Opens additional shards. The reply is forwarded to the parent. */
     record Add(ShardRequest.Added added) implements Command {}
 
-    /** Hash a shard again; the answer is passed on. */
+    /** Rehashes a shard. The reply is forwarded to the parent. */
     record Check(ShardSupervisor.Check order) implements Command {}
 
-    /** To the one that decides. */
+    /** A message to the parent. */
     sealed interface News {
         ActorRef<Command> from();
     }
 
     /**
-     * How the node stands now.
+     * The node's current status.
      *
-     * @param opened what it has, or null before
-     * @param reason why it lacks the shards or broke, or empty
+     * @param reason why the node lacks the shards or has failed, or empty
+     * @param opened the node's open shards, or null until they are open
      */
     record Stands(
             ActorRef<Command> from,
@@ -68,14 +70,14 @@ final class RemoteFeed extends AbstractBehavior<RemoteFeed.Command> {
             ShardSupervisor.Opened opened)
             implements News {}
 
-    /** Its answer to {@link Add} or {@link Check}, or the progress of its hashing. */
+    /** The node's reply to {@link Add} or {@link Check}, or its hashing progress. */
     record Answered(ActorRef<Command> from, ShardSupervisor.Answer answer) implements News {}
 
     private final ActorRef<FeedHost.Command> host;
     private final FeedHost.Feed feed;
     private final ActorRef<News> parent;
     private final LongSupplier nanoClock;
-    /** Additions to be opened, and those of them that are not answered. */
+    /** All additions that the node should have open. */
     private final Set<ShardRequest.Added> added = new LinkedHashSet<>();
 
     private final Set<ShardRequest.Added> unanswered = new LinkedHashSet<>();
@@ -87,12 +89,12 @@ final class RemoteFeed extends AbstractBehavior<RemoteFeed.Command> {
     private long heardNs;
     private long tickedNs;
     private int ticks;
-    /** Until which tick the request is not repeated. */
+    /** The open request is not resent before this tick. */
     private int quietUntil;
 
     /**
-     * @param node what to call it before it says its name
-     * @param parent told of every change
+     * @param node the name to use until the node reports its own
+     * @param parent receives every status change
      */
     static Behavior<Command> create(
             ActorRef<FeedHost.Command> host,
@@ -200,7 +202,7 @@ final class RemoteFeed extends AbstractBehavior<RemoteFeed.Command> {
     private Behavior<Command> onTick(Tick tick) {
         long now = nanoClock.getAsLong();
         if (now - tickedNs > SILENT_NS / 2) {
-            // this process was held up, and hears only now what the node said meanwhile
+            // This process was paused, so the node's replies may still be queued.
             heardNs = now;
         }
         tickedNs = now;

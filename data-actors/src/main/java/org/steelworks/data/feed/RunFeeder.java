@@ -29,42 +29,49 @@ import org.steelworks.data.shard.ShardDamage;
 import org.steelworks.data.shard.ShardListing;
 
 /**
- * Has a run fed by one of the nodes that have its shards, beside its coordinator: asks all data nodes to open them, takes
- * one as {@link FeedRule} says, and another one when that is silent, gone, or broken. The blocks are the same whoever sends
- * them, so a node that is wrongly taken for dead does no harm. What a node lacked may have been copied to it since: while
- * nobody feeds the run it is asked again now and then, and once more before the run is given up. One actor for each life of
- * a run's coordinator.
+ * Chooses the node that feeds a run, and fails over if that node goes silent, leaves or fails. Each incarnation of a
+ * run's coordinator has one feeder.
  *
- * <p>The owner hears {@link Ready} once, before anything else but {@link Waits} and {@link Failed}; after {@link Moved} the
- * next generation has to name the new source. After {@link Failed} or {@link Damaged} nothing follows.
+ * <p>All data nodes are asked to open the shards, and {@link FeedRule} picks one. Every node sends identical blocks, so
+ * an unnecessary failover is harmless. Nodes that lacked shards may have received them since. They are therefore
+ * retried periodically while the run has no feed, and once more before the run fails.
+ *
+ * <p>The owner receives {@link Ready} once. Only {@link Waits} and {@link Failed} can precede it. After {@link Moved},
+ * the next generation must use the new source. {@link Failed} and {@link Damaged} are final.
  */
 public final class RunFeeder extends AbstractBehavior<RunFeeder.Command> {
-    /** Nodes that were there before a control node was started again have so long to be back. */
+    /** The time that data nodes get to rejoin after a control node restarts. */
     static final long AWAITED_S = 15;
 
-    /** A new life of a run looks so long for somebody who has its shards. */
+    /** How long a newly started coordinator waits for a node that has the shards. */
     static final long PATIENCE_NS = 60_000_000_000L;
 
-    /** Nodes that lack the shards are asked again after so long while nobody feeds the run. */
+    /** The interval for retrying nodes that lack the shards, while the run has no feed. */
     static final long AGAIN_NS = 15_000_000_000L;
 
-    /** Several control nodes take up to so long to form their cluster, whose runs then start at once. */
+    /** The maximum time for several control nodes to form a cluster, after which runs start immediately. */
     private static final long FORMED_S = 90;
-    /** Its data nodes are known so much later. A run that its coordinator's node feeds would pause with the loss of that. */
+    /**
+     * The time to discover the data nodes of a new cluster. Without this wait, the coordinator's node would feed the
+     * run, and losing that node would pause it.
+     */
     private static final long LISTED_NS = 2_000_000_000L;
 
     private static final Duration TICK = Duration.ofSeconds(1);
 
-    /** To the feeder. */
+    /** A message to the feeder. */
     public sealed interface Command permits Serve, Offer, Keep, Check, Hosts, Told, Gone, Tick {}
 
-    /** Have this generation fed. */
+    /** Serves this generation. */
     public record Serve(ShardSupervisor.Serve order) implements Command {}
 
-    /** Open shards that somebody wants to add, one such at a time; answered with {@link Offered} or {@link NotOffered}. */
+    /**
+     * Opens shards that may be added to the run. Send one offer at a time. The reply is {@link Offered} or
+     * {@link NotOffered}.
+     */
     public record Offer(ShardRequest.Added added) implements Command {}
 
-    /** What was offered last is of the run from now on. */
+    /** Adds the last offered shards to the run. */
     public record Keep(ShardRequest.Added added, List<ListedShard> shards) implements Command {}
 
     /**
@@ -86,55 +93,55 @@ public final class RunFeeder extends AbstractBehavior<RunFeeder.Command> {
 
     private record Tick() implements Command {}
 
-    /** To its owner. */
+    /** A message to the owner. */
     public sealed interface Report {}
 
     /**
-     * Where blocks come from.
+     * The node that feeds the run.
      *
-     * @param endpoint where workers ask
-     * @param own whether that is the coordinator's own node
-     * @param reason why from there, a sentence
-     * @param repaired damage that the node has found in the shards in the past
+     * @param endpoint where workers send their requests
+     * @param own whether it is the coordinator's node
+     * @param reason why this node was chosen
+     * @param repaired damage that the node found in the shards in the past
      */
     public record Source(Endpoint endpoint, boolean own, Reason reason, String node, List<ShardDamage> repaired) {}
 
-    /** The run can begin, or go on, with these shards. */
+    /** The run can start or resume with these shards. */
     public record Ready(ShardListing listing, Source source) implements Report {}
 
-    /** Another node feeds the run, as soon as a generation names it. */
+    /** Another node will feed the run, starting with the next generation that uses its endpoint. */
     public record Moved(Source source) implements Report {}
 
-    /** Why nobody feeds the run for the time being; empty once somebody does. */
+    /** Why the run currently has no feed. An empty reason means that the wait is over. */
     public record Waits(Reason reason) implements Report {}
 
-    /** Nobody can feed the run, and that will not change by itself. */
+    /** No node can feed the run, and waiting will not help. */
     public record Failed(String reason) implements Report {}
 
     /** A node may have sent wrong blocks. No other node takes over, because the run must roll back. */
     public record Damaged(String node, ShardDamage damage) implements Report {}
 
-    /** Shards were opened that may be added. */
+    /** The offered shards are open and may be added. */
     public record Offered(ShardRequest.Added added, List<ListedShard> shards, List<PackedWith> packed)
             implements Report {}
 
-    /** They cannot be opened. */
+    /** The offered shards could not be opened. */
     public record NotOffered(ShardRequest.Added added, String reason) implements Report {}
 
     /**
-     * The coordinator's own node.
+     * The coordinator's node.
      *
-     * @param host feeds from there where no data node can
-     * @param name of the node
+     * @param host the fallback if no data node can feed the run
+     * @param name the node's name
      * @param joinable whether other nodes may join its cluster
      */
     public record OwnNode(ActorRef<FeedHost.Command> host, String name, boolean joinable) {}
 
-    /** What is known of a node. */
+    /** The state of one candidate node. */
     private static final class Seat {
         private final ActorRef<FeedHost.Command> host;
         private final boolean own;
-        /** Additions that its first request had. */
+        /** The number of additions already included in the node's initial request. */
         private final int since;
 
         private final Map<ShardRequest.Added, ShardSupervisor.Answer> answers = new HashMap<>();
@@ -172,19 +179,19 @@ public final class RunFeeder extends AbstractBehavior<RunFeeder.Command> {
     private boolean listed;
     private boolean ready;
     private boolean over;
-    /** When nodes were asked again for the last time. */
+    /** When the nodes were last retried. */
     private long againNs;
 
-    /** Whether answers to that are awaited in a pause of the feed. */
+    /** Whether replies to a periodic retry are pending. */
     private boolean looksAgain;
 
-    /** Whether they were asked again before giving up. */
+    /** Whether the final retry before failing has been made. */
     private boolean triedAgain;
 
     /**
-     * A feeder of a run.
+     * Creates a feeder.
      *
-     * @param fence fencing number of the scheduler that started the coordinator
+     * @param fence the fencing number of the scheduler that started the coordinator
      */
     public static Behavior<Command> create(ShardRequest request, long fence, OwnNode own, ActorRef<Report> owner) {
         return create(request, fence, own, owner, System::nanoTime);
@@ -313,7 +320,7 @@ public final class RunFeeder extends AbstractBehavior<RunFeeder.Command> {
         return this;
     }
 
-    // ---- who feeds
+    // ---- choosing the node
 
     private void decide() {
         if (over || !listed) {
@@ -337,7 +344,7 @@ public final class RunFeeder extends AbstractBehavior<RunFeeder.Command> {
             triedAgain |= asking.last();
             askAgain();
         } else if (decision instanceof FeedRule.Wait wait) {
-            // The owner is told the reason once, and not each time that nodes are asked whether it still holds.
+            // Keep the reported reason unchanged during periodic retries.
             looksAgain &= stands.stream().anyMatch(seat -> seat.standing() == Standing.ASKED);
             if (!looksAgain) {
                 waits(wait.reason().is(ReasonCode.FEED_OPENING) ? hashing().orElse(wait.reason()) : wait.reason());
@@ -387,7 +394,7 @@ public final class RunFeeder extends AbstractBehavior<RunFeeder.Command> {
         return patient ? FeedRule.Others.MAY_COME : FeedRule.Others.NONE;
     }
 
-    /** How a node stands to what the run has by now. */
+    /** Returns a node's status, taking into account the shards added since its initial request. */
     private FeedRule.Seat standing(Seat seat) {
         RemoteFeed.Stands stands = seat.stands;
         Standing standing = stands.standing();
@@ -446,7 +453,7 @@ public final class RunFeeder extends AbstractBehavior<RunFeeder.Command> {
         ready = true;
     }
 
-    /** A run does not begin while nodes would train different data under its paths. */
+    /** Returns an error if nodes have different shards under the run's paths, or an empty string if they agree. */
     private String difference(RemoteFeed.Stands first) {
         for (Seat seat : seats.values()) {
             if (seat.stands.opened() != null) {
@@ -494,7 +501,7 @@ public final class RunFeeder extends AbstractBehavior<RunFeeder.Command> {
         return this;
     }
 
-    /** Only while a node feeds the run. */
+    /** Called only while a node feeds the run. */
     private void advanceCheck() {
         if (checking == null) {
             return;
@@ -523,7 +530,7 @@ public final class RunFeeder extends AbstractBehavior<RunFeeder.Command> {
 
     private Behavior<Command> onOffer(Offer offer) {
         offering = offer.added();
-        // by the answers to what the run has already its nodes are known to have it
+        // Keep the replies for an addition that the run already has. They record which nodes have it.
         if (kept.stream().noneMatch(addition -> addition.added().equals(offering))) {
             seats.values().forEach(seat -> seat.answers.remove(offering));
         }
@@ -532,7 +539,10 @@ public final class RunFeeder extends AbstractBehavior<RunFeeder.Command> {
         return this;
     }
 
-    /** The node that feeds the run says what is added; where it cannot, another one that can will feed the run. */
+    /**
+     * Answers the pending offer, preferring the feeding node's reply. If only another node has the shards, that node
+     * will take over.
+     */
     private void settleOffer() {
         if (offering == null) {
             return;
@@ -567,7 +577,7 @@ public final class RunFeeder extends AbstractBehavior<RunFeeder.Command> {
         }
     }
 
-    /** Of several nodes the one that feeds the run need not be the one that should have them. */
+    /** Lists every node's reason, because the shards may have been meant for a node other than the feeding one. */
     private static String refusal(ShardSupervisor.Answer first, List<String> refusals) {
         boolean alone = refusals.size() == 1 && first instanceof ShardSupervisor.AddFailed;
         return alone ? ((ShardSupervisor.AddFailed) first).reason() : String.join("; ", refusals);

@@ -30,8 +30,8 @@ import org.steelworks.data.shard.ShardSet;
 import org.steelworks.data.shard.format.InvalidShard;
 
 /**
- * The shards of a run, opened on one node, each checked by its content. Immutable; close the newest once nobody reads any
- * more.
+ * A run's shards, opened on one node and verified by content. Immutable. Close only the newest instance, after all
+ * reads have ended.
  */
 public final class RunShards implements AutoCloseable {
     private static final String TRAIN = "data.train";
@@ -40,7 +40,7 @@ public final class RunShards implements AutoCloseable {
     private final ShardRequest request;
     private final ShardCopies copies;
     private final ShardMixture files;
-    /** Null where the run has none. */
+    /** Null if the run has no validation data. */
     private final ShardMixture validation;
 
     private final ShardListing listing;
@@ -62,12 +62,12 @@ public final class RunShards implements AutoCloseable {
     }
 
     /**
-     * Opens the shards, and hashes new or changed ones. Takes as long as the disk needs.
+     * Opens the shards, and hashes new or changed ones. Blocks on I/O.
      *
-     * @param copies where this node has them
-     * @throws InvalidShard when shards are missing, changed, damaged, of another block length, or twice the same; the message
-     *     names them
-     * @throws IllegalArgumentException when a leaf is too long to be sent
+     * @param copies locates the shards on this node
+     * @throws InvalidShard if shards are missing, changed, damaged or duplicated, or have the wrong block length. The
+     *     message names them.
+     * @throws IllegalArgumentException if a leaf is too large to send
      */
     public static RunShards open(ShardRequest request, ShardCopies copies) throws IOException {
         return open(request, copies, new HashProgress());
@@ -89,7 +89,7 @@ public final class RunShards implements AutoCloseable {
             requireTellable(files.listed());
             List<String> notes = new ArrayList<>(files.notes());
             if (request.begins()) {
-                // says which set is empty, or which shard is there twice
+                // Throws if a set is empty or a shard occurs twice.
                 files.begin();
             } else {
                 requireListed(files, request);
@@ -169,7 +169,7 @@ public final class RunShards implements AutoCloseable {
         return PackedWith.of(paths);
     }
 
-    /** All shards of the run are there, with their content; others may lie beside them. */
+    /** Checks that all of the run's shards are present and unchanged. Extra files are allowed. */
     private static void requireListed(ShardMixture files, ShardRequest request) throws InvalidShard {
         List<String> faults = new ArrayList<>();
         for (int set = 0; set < request.listed().size(); set++) {
@@ -234,21 +234,20 @@ public final class RunShards implements AutoCloseable {
                 .toList();
     }
 
-    /** What was asked for. */
     public ShardRequest request() {
         return request;
     }
 
-    /** What was found at the beginning. */
+    /** The shards found on opening, without later additions. */
     public ShardListing listing() {
         return listing;
     }
 
     /**
-     * Opens shards that somebody wants to add. Takes as long as the disk needs.
+     * Opens shards that may be added to the run. Blocks on I/O.
      *
-     * @throws InvalidShard when they are missing, damaged, too many, or among those that the run began with; the message
-     *     names them
+     * @throws InvalidShard if they are missing, damaged, too many, or among the run's initial shards. The message names
+     *     them.
      */
     public ShardOffer offer(ShardRequest.Added added) throws IOException {
         List<Path> folders = request.folders().stream().map(copies::here).toList();
@@ -262,15 +261,17 @@ public final class RunShards implements AutoCloseable {
         }
     }
 
-    /** These shards with those of an offer, which they own from now on; this object is not closed by itself any more. */
+    /**
+     * Returns an instance that also has the offered shards and owns all files. Do not close this instance afterwards.
+     */
     public RunShards with(int set, ShardOffer offer) {
         return new RunShards(request, copies, files.with(set, offer), validation, listing, batches);
     }
 
     /**
-     * The samples of a ledger.
+     * Returns a source of a ledger's samples.
      *
-     * @throws InvalidShard when a shard of it is not open here
+     * @throws InvalidShard if one of the ledger's shards is not open on this node
      */
     public BlockSource source(DataLedger ledger) throws InvalidShard {
         return new BlockSource(
@@ -278,9 +279,9 @@ public final class RunShards implements AutoCloseable {
     }
 
     /**
-     * How to feed a generation.
+     * Creates the order that serves a generation.
      *
-     * @param source of its ledger
+     * @param source the source for the generation's ledger
      */
     public FeedOrder order(long generation, List<Member> members, List<Endpoint> endpoints, BlockSource source) {
         List<PeerId> peers =

@@ -11,20 +11,19 @@ import org.steelworks.data.plan.FeedPlan;
 import org.steelworks.data.shard.ShardSet;
 
 /**
- * Which data a run trains on.
+ * Specifies a run's data.
  *
- * @param run the run
- * @param sets shard files or folders of them as the recipe names them, with their weights in the mixture
- * @param added what was added to them since, in the order of the ledger
- * @param listed all shards of each set that must be there; empty for a new run, which takes what it finds
- * @param record file that lists them, for messages
- * @param sequenceLength tokens a sequence feeds to the model; blocks are one longer
- * @param padId token that pads; only asked for in folders without an index
- * @param order of samples
- * @param seed of the run
- * @param plan which samples a leaf consists of
- * @param vocabSize token ids must be below it: rows of the model's embedding
- * @param validation what is read to validate, or null
+ * @param sets the recipe's shard files or folders, with their mixture weights
+ * @param added later additions, in ledger order
+ * @param listed the required shards of each set. Empty for a new run, which uses all shards found.
+ * @param record the file that lists the shards, for error messages
+ * @param sequenceLength the model's input length. Blocks are one token longer.
+ * @param padId the padding token, needed only for folders without an index
+ * @param order the sample order
+ * @param seed the run's seed
+ * @param plan maps leaves to samples
+ * @param vocabSize the number of embedding rows. Token IDs must be smaller.
+ * @param validation the validation data, or null
  */
 public record ShardRequest(
         RunId run,
@@ -41,10 +40,10 @@ public record ShardRequest(
         Validation validation) {
 
     /**
-     * Shards that were added to a set.
+     * Shards added to a set.
      *
-     * @param set its number, from 0
-     * @param paths shard files or folders of them, as whoever added them named them
+     * @param set the 0-based index of the set
+     * @param paths shard files or folders, as the user gave them
      */
     public record Added(int set, List<String> paths) {
         public Added {
@@ -53,18 +52,18 @@ public record ShardRequest(
     }
 
     /**
-     * The validation sets.
+     * The validation data.
      *
-     * @param sets as the recipe names them
-     * @param mostBatches of a validation; 0 where none is ever due
-     * @param sequences of a batch
+     * @param sets the recipe's validation sets
+     * @param mostBatches the maximum number of batches per validation, or 0 if validation never runs
+     * @param sequences the number of sequences per batch
      */
     public record Validation(List<DataSpec.ShardSource> sets, int mostBatches, int sequences) {
         public Validation {
             sets = List.copyOf(sets);
         }
 
-        /** Batches of each validation: as many as hold each of the sets' blocks, at most what the recipe says. */
+        /** Returns the number of batches that covers all blocks, up to the recipe's limit. */
         public int batches(long blocks) {
             return (int) Math.min(mostBatches, (blocks + sequences - 1) / sequences);
         }
@@ -84,18 +83,18 @@ public record ShardRequest(
         }
     }
 
-    /** Whether the run is new, so that the shards that are found are its shards. */
+    /** Whether the run is new, and therefore uses all shards found. */
     public boolean begins() {
         return listed.isEmpty();
     }
 
-    /** The same for shards that must be there from now on. */
+    /** Returns a copy that requires the given shards. */
     public ShardRequest listing(List<List<ListedShard>> shards) {
         return new ShardRequest(
                 run, sets, added, shards, record, sequenceLength, padId, order, seed, plan, vocabSize, validation);
     }
 
-    /** The same with shards that were added. */
+    /** Returns a copy with added shards. */
     public ShardRequest with(Added more, List<ListedShard> shards) {
         List<Added> longer = new ArrayList<>(added);
         longer.add(more);
@@ -107,13 +106,13 @@ public record ShardRequest(
                 run, sets, longer, all, record, sequenceLength, padId, order, seed, plan, vocabSize, validation);
     }
 
-    /** What the training shards have to be. */
+    /** The requirements for the training shards. */
     public ShardSet.Expectation expectation() {
         return expectation(
                 order == DataSpec.Order.ORIGINAL ? ShardSet.Arrangement.AS_ORIGINAL : ShardSet.Arrangement.AS_PACKED);
     }
 
-    /** What shards have to be that stand in this order. */
+    /** The requirements for shards in the given arrangement. */
     ShardSet.Expectation expectation(ShardSet.Arrangement arrangement) {
         return new ShardSet.Expectation(sequenceLength + 1, padId, arrangement);
     }

@@ -35,26 +35,29 @@ import org.steelworks.data.shard.ShardOffer;
 import org.steelworks.data.shard.format.InvalidShard;
 
 /**
- * Owns the open shards of one run on a node and has them fed by the node's {@link FeedAgent}. Every {@link Open} is
- * answered, with {@link Opened} or {@link OpenFailed}, and with {@link Here} while that takes its time; the asker then learns of a {@link FeedFailed} at any later
- * time, and in answer to each further {@link Serve}. {@link Serve} may be sent again and may come before the shards are
- * open, those of an {@link Add} included: the newest generation counts. {@link Add} may be repeated, too. Nothing survives
- * the actor's end; it closes the shards once nobody reads them.
+ * Owns one run's open shards on a node, and serves them through the node's {@link FeedAgent}. It keeps no persistent
+ * state, and closes the shards once all reads have ended.
  *
- * <p>Transitions: IDLE → OPENING (Open); OPENING → OPEN or IDLE (shards opened or not); any → CLOSING (Stop) → ended. While
- * OPEN, additions are opened one after the other.
+ * <p>{@link Open} is answered with {@link Opened} or {@link OpenFailed}, or with {@link Here} if opening is still in
+ * progress. The requester may receive {@link FeedFailed} at any later time, and again after each further {@link Serve}.
+ *
+ * <p>{@link Serve} and {@link Add} are idempotent. {@link Serve} may arrive before the initial or added shards are
+ * open, and the newest generation wins.
+ *
+ * <p>Transitions: IDLE → OPENING (Open); OPENING → OPEN (success) or IDLE (failure); any → CLOSING (Stop) → stopped.
+ * While OPEN, additions are opened one at a time.
  */
 public final class ShardSupervisor extends AbstractBehavior<ShardSupervisor.Command> {
-    /** To a supervisor. */
+    /** A message to a supervisor. */
     public sealed interface Command {}
 
-    /** Open shards; the same request again is answered the same. */
+    /** Opens the shards. Idempotent. */
     public record Open(ShardRequest request, ActorRef<Answer> replyTo) implements Command, WireMessage {}
 
     /**
-     * Feed this generation.
+     * Serves this generation.
      *
-     * @param ledger whose samples it trains
+     * @param ledger the generation's data ledger
      */
     public record Serve(long generation, List<Member> members, List<Endpoint> endpoints, DataLedger ledger)
             implements Command, WireMessage {
@@ -68,7 +71,7 @@ public final class ShardSupervisor extends AbstractBehavior<ShardSupervisor.Comm
         }
     }
 
-    /** Open further shards; answered with {@link Added} or {@link AddFailed}. The run may be given them or not. */
+    /** Opens additional shards without yet adding them to the run. The reply is {@link Added} or {@link AddFailed}. */
     public record Add(ShardRequest.Added added) implements Command, WireMessage {}
 
     /** Hash a shard again; answered with {@link Checked}, {@link Damaged} or {@link FeedFailed}. May be repeated. Numbers ascend. */
@@ -77,7 +80,7 @@ public final class ShardSupervisor extends AbstractBehavior<ShardSupervisor.Comm
     /** Answered with {@link Here}. */
     public record Ping() implements Command, WireMessage {}
 
-    /** Feed nobody any more, close the shards, and end. */
+    /** Stops serving, closes the shards, and terminates the actor. */
     public record Stop(String reason) implements Command, WireMessage {}
 
     private record ShardsOpen(RunShards shards) implements Command {}
@@ -94,7 +97,7 @@ public final class ShardSupervisor extends AbstractBehavior<ShardSupervisor.Comm
 
     private record NobodyReads(String failure) implements Command {}
 
-    /** From a supervisor. */
+    /** A message from a supervisor. */
     public sealed interface Answer extends WireMessage {
         RunId run();
     }
@@ -102,11 +105,11 @@ public final class ShardSupervisor extends AbstractBehavior<ShardSupervisor.Comm
     /**
      * The shards are open.
      *
-     * @param node name of the node
-     * @param listing what they are
-     * @param endpoint where workers ask for blocks
-     * @param supervisor who takes further messages
-     * @param repaired damage that the node has found in these shards in the past
+     * @param node the node's name
+     * @param listing the shards found
+     * @param endpoint where workers request blocks
+     * @param supervisor the recipient of further commands
+     * @param repaired damage that the node found in these shards in the past
      */
     public record Opened(
             RunId run,
@@ -127,7 +130,7 @@ public final class ShardSupervisor extends AbstractBehavior<ShardSupervisor.Comm
     /** The shard of a {@link Check} is intact. */
     public record Checked(RunId run, long number) implements Answer {}
 
-    /** The run is fed no longer, and blocks that it has received may have been wrong. */
+    /** Serving has stopped, and blocks already sent may have been corrupt. */
     public record Damaged(RunId run, ShardDamage damage) implements Answer {}
 
     /** The shards cannot be used; Open may be tried again. */
@@ -145,10 +148,13 @@ public final class ShardSupervisor extends AbstractBehavior<ShardSupervisor.Comm
     /** Further shards cannot be used. */
     public record AddFailed(RunId run, ShardRequest.Added added, String reason) implements Answer {}
 
-    /** The supervisor is alive; {@code generation} is the newest that it was told to feed, 0 for none. */
+    /** The supervisor is alive. {@code generation} is the newest one requested, or 0 if there is none. */
     public record Here(RunId run, long generation) implements Answer {}
 
-    /** The run is fed no longer: a shard changed, a member cannot be reached, or the feed ended. A new supervisor can begin anew. */
+    /**
+     * Serving has stopped, because a shard changed, a member is unreachable, or the agent stopped. Recovery needs a new
+     * supervisor.
+     */
     public record FeedFailed(RunId run, String reason) implements Answer {}
 
     private enum State {
@@ -181,10 +187,10 @@ public final class ShardSupervisor extends AbstractBehavior<ShardSupervisor.Comm
     private String failure;
 
     /**
-     * Creates the behaviour of one run's supervisor.
+     * Creates one run's supervisor.
      *
-     * @param copies where the node has shards
-     * @param node its name
+     * @param copies locates the shards on this node
+     * @param node the node's name
      */
     public static Behavior<Command> create(FeedAgent agent, ShardCopies copies, String node) {
         return Behaviors.setup(context -> new ShardSupervisor(context, agent, copies, node));
@@ -331,7 +337,7 @@ public final class ShardSupervisor extends AbstractBehavior<ShardSupervisor.Comm
         } else if (check.number() > checkAsked) {
             checkAsked = check.number();
             RunShards present = shards;
-            // a thread of its own, because it mostly waits and the blocking dispatcher has few
+            // Use a dedicated thread, because the check mostly sleeps and the blocking dispatcher has few threads.
             CompletableFuture<Command> verified = Futures.supply(task -> Daemons.start("shard-check", task), () -> {
                 present.verify(check.sha256(), check.bytesPerSecond());
                 return new Verified(check.number());
@@ -491,7 +497,7 @@ public final class ShardSupervisor extends AbstractBehavior<ShardSupervisor.Comm
         return Behaviors.stopped();
     }
 
-    /** Ended from outside: what is open or opening is closed once nobody reads it. */
+    /** If the actor was stopped externally, closes the open or opening shards once all reads have ended. */
     private Behavior<Command> onPostStop() {
         hashing.cancel();
         if (shards != null) {
@@ -504,7 +510,7 @@ public final class ShardSupervisor extends AbstractBehavior<ShardSupervisor.Comm
         return this;
     }
 
-    /** What is being opened when the actor ends is closed at once. */
+    /** Closes a pending addition as soon as it has been opened. */
     private void closeOffer() {
         if (adding != null) {
             var unused = adding.thenAccept(ShardOffer::close);

@@ -4,12 +4,12 @@ import java.util.List;
 import org.steelworks.core.generation.DataPlace;
 
 /**
- * Shards that were added to a run.
+ * Shards added to a run.
  *
- * @param set number of the set they were added to, from 0
- * @param paths absolute files and folders where they were; may be corrected when they are moved
- * @param shards what was found there, in order; at least one
- * @param place where they come in, or null while they wait for it
+ * @param set the 0-based index of the set that they join
+ * @param paths the absolute paths of the files and folders, which may be edited if the shards move
+ * @param shards the shards found there, in order. There is at least one.
+ * @param place when the addition takes effect, or null while it is pending
  */
 public record Addition(int set, List<String> paths, List<ListedShard> shards, DataPlace place) implements DataChange {
     public Addition {
@@ -26,7 +26,7 @@ public record Addition(int set, List<String> paths, List<ListedShard> shards, Da
         return new Addition(set, paths, shards, found);
     }
 
-    /** Samples of all its shards. */
+    /** The total number of samples in the shards. */
     public long blocks() {
         return shards.stream().mapToLong(shard -> shard.entry().blocks()).sum();
     }

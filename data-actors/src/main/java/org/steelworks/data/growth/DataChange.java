@@ -2,12 +2,12 @@ package org.steelworks.data.growth;
 
 import org.steelworks.core.generation.DataPlace;
 
-/** What was changed in the data of a run after its beginning. */
+/** A change to a run's data after the run has started. */
 public sealed interface DataChange permits Addition, MixtureChange {
 
-    /** Where it comes in, or null while it waits for that. */
+    /** When the change takes effect, or null while it is pending. */
     DataPlace place();
 
-    /** The same, at its place. */
+    /** Returns a copy that takes effect at the given position. */
     DataChange at(DataPlace found);
 }

@@ -10,15 +10,15 @@ import org.steelworks.core.ledger.Mixture;
 import org.steelworks.core.ledger.MixtureRule;
 
 /**
- * All data of a run: the shards it began with and what was changed, in the order in which it was. With the weights of the
- * recipe and the batch size it gives the data ledger. Immutable.
+ * A run's initial shards and the history of changes to its data. Together with the recipe's weights and the batch size,
+ * it determines the data ledger. Immutable.
  *
- * @param first shards of each set at the beginning
- * @param changes those that have a place before those that wait
+ * @param first the initial shards of each set
+ * @param changes the scheduled changes in order, followed by the pending ones
  */
 public record DataRecord(List<List<ListedShard>> first, List<DataChange> changes) {
 
-    /** What a change that waits does to the ledger at some place, a sentence. */
+    /** A pending change, and a sentence that describes its effect on the ledger. */
     public record Effect(DataChange change, String said) {}
 
     public DataRecord {
@@ -54,12 +54,12 @@ public record DataRecord(List<List<ListedShard>> first, List<DataChange> changes
                 .toList();
     }
 
-    /** Whether a change has no place yet. */
+    /** Whether any change is pending. */
     public boolean waits() {
         return changes.stream().anyMatch(change -> change.place() == null);
     }
 
-    /** Where the newest changes that have a place come in. */
+    /** The position at which the latest scheduled change takes effect. */
     public DataPlace place() {
         DataPlace newest = DataPlace.NONE;
         for (DataChange change : changes) {
@@ -68,14 +68,14 @@ public record DataRecord(List<List<ListedShard>> first, List<DataChange> changes
         return newest;
     }
 
-    /** This record with one more change, which waits for its place. */
+    /** Returns a copy with one more pending change. */
     public DataRecord with(DataChange change) {
         List<DataChange> longer = new ArrayList<>(changes);
         longer.add(change.at(null));
         return new DataRecord(first, longer);
     }
 
-    /** This record with all changes that wait at a place. */
+    /** Returns a copy with all pending changes scheduled at the given position. */
     public DataRecord placed(DataPlace place) {
         return new DataRecord(
                 first,
@@ -85,10 +85,12 @@ public record DataRecord(List<List<ListedShard>> first, List<DataChange> changes
     }
 
     /**
-     * The record of a fork. It keeps the later changes too, so that a fork without changes repeats its parent.
+     * Returns the record of a fork. It keeps the parent's later changes, so that an unmodified fork reproduces its
+     * parent.
      *
      * @param step the last step that both share
-     * @param weights of all sets after that step, in place of the parent's later ones; empty to keep those
+     * @param weights new weights for all sets after that step, replacing the parent's later weights. Empty to keep
+     *     those.
      */
     public DataRecord forked(long step, List<Double> weights) {
         List<DataChange> kept = new ArrayList<>();
@@ -97,7 +99,7 @@ public record DataRecord(List<List<ListedShard>> first, List<DataChange> changes
             boolean replaced =
                     !weights.isEmpty() && change instanceof MixtureChange && (place == null || place.step() >= step);
             if (!replaced) {
-                // the fork counts its generations anew
+                // The fork restarts the generation count.
                 kept.add(place == null ? change : change.at(new DataPlace(place.step(), 0)));
             }
         }
@@ -111,9 +113,9 @@ public record DataRecord(List<List<ListedShard>> first, List<DataChange> changes
     }
 
     /**
-     * The weights that a step was drawn with.
+     * Returns the mixture weights in effect at a step.
      *
-     * @param begun weights of the recipe
+     * @param begun the recipe's initial weights
      */
     public List<Double> weightsOf(long step, List<Double> begun) {
         List<Double> weights = begun;
@@ -128,11 +130,11 @@ public record DataRecord(List<List<ListedShard>> first, List<DataChange> changes
     }
 
     /**
-     * Other weights for this run.
+     * Creates a pending change of the mixture weights.
      *
-     * @param named by number of a set; one that is not among them keeps its newest weight
-     * @param begun weights of the recipe
-     * @throws IllegalArgumentException where they are no proportion
+     * @param named the new weights by set index. Other sets keep their latest weight.
+     * @param begun the recipe's initial weights
+     * @throws IllegalArgumentException if the weights are not valid proportions
      */
     public MixtureChange mixed(Map<Integer, Double> named, List<Double> begun) {
         List<Double> newest = begun;
@@ -145,9 +147,9 @@ public record DataRecord(List<List<ListedShard>> first, List<DataChange> changes
     }
 
     /**
-     * The ledger that the run began with.
+     * Returns the run's initial ledger.
      *
-     * @param weights of the recipe's sets
+     * @param weights the recipe's weights
      */
     public DataLedger firstLedger(List<Double> weights) {
         List<AppendRule.Candidate> candidates = new ArrayList<>();
@@ -159,11 +161,11 @@ public record DataRecord(List<List<ListedShard>> first, List<DataChange> changes
     }
 
     /**
-     * The ledger with all changes that have a place.
+     * Returns the ledger with all scheduled changes applied.
      *
-     * @param weights of the recipe's sets
-     * @param globalBatch samples of a step
-     * @throws IllegalArgumentException where a change is against the rules
+     * @param weights the recipe's weights
+     * @param globalBatch the number of samples per step
+     * @throws IllegalArgumentException if a change is invalid
      */
     public DataLedger ledger(List<Double> weights, int globalBatch) {
         DataLedger ledger = firstLedger(weights);
@@ -176,7 +178,10 @@ public record DataRecord(List<List<ListedShard>> first, List<DataChange> changes
         return ledger;
     }
 
-    /** What {@link #placed} does to the ledger, for each change that waits; arguments as of {@link #ledger}. */
+    /**
+     * Describes the effect that each pending change would have at this position. See {@link #ledger} for the other
+     * arguments.
+     */
     public List<Effect> effects(DataPlace place, List<Double> weights, int globalBatch) {
         DataLedger ledger = ledger(weights, globalBatch);
         List<Effect> effects = new ArrayList<>();
@@ -190,9 +195,9 @@ public record DataRecord(List<List<ListedShard>> first, List<DataChange> changes
         return effects;
     }
 
-    /** Why a change cannot come in, or null; arguments as of {@link #ledger}. */
+    /** Returns why a change is invalid, or null if it is valid. See {@link #ledger} for the other arguments. */
     public String refusal(DataChange change, List<Double> weights, int globalBatch) {
-        // where it will come in does not matter to what may
+        // Validity does not depend on when the change takes effect.
         DataRecord all = placed(place());
         AppendRule.Decision decision = decide(all.ledger(weights, globalBatch), change, place(), globalBatch);
         return decision instanceof AppendRule.Refuse refuse ? refuse.reason() : null;

@@ -2,7 +2,7 @@ package org.steelworks.data.growth;
 
 import java.io.IOException;
 
-/** A run cannot take its samples with the weights that somebody asked for; the message says why and what to do. */
+/** The requested mixture weights are not valid for the run. The message gives the cause and remedy. */
 public final class InvalidMixture extends IOException {
     public InvalidMixture(String message) {
         super(message);

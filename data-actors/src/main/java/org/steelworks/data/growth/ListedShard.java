@@ -5,7 +5,7 @@ import org.steelworks.core.ledger.ShardEntry;
 /**
  * A shard of a run.
  *
- * @param name how it was called when it joined the run, for messages: folder and file
- * @param entry what it is
+ * @param name its folder and file name when it was added, for messages
+ * @param entry its digest and number of blocks
  */
 public record ListedShard(String name, ShardEntry entry) {}

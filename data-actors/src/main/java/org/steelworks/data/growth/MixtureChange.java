@@ -5,13 +5,13 @@ import org.steelworks.core.generation.DataPlace;
 import org.steelworks.core.ledger.Mixture;
 
 /**
- * Other weights that the samples of a run are drawn from its sets with.
+ * A change of a run's mixture weights.
  *
- * @param weights of all sets, in their order, as somebody gave them; a set with the weight 0 rests
- * @param place where they come in, or null while they wait for it
+ * @param weights the weights of all sets in order, as the user gave them. A set with weight 0 is not sampled.
+ * @param place when the change takes effect, or null while it is pending
  */
 public record MixtureChange(List<Double> weights, DataPlace place) implements DataChange {
-    /** @throws IllegalArgumentException where the weights are no proportion, see {@link Mixture#wholeWeights} */
+    /** @throws IllegalArgumentException if the weights are not valid proportions. See {@link Mixture#wholeWeights}. */
     public MixtureChange {
         weights = List.copyOf(weights);
         Mixture.wholeWeights(weights);
@@ -22,7 +22,7 @@ public record MixtureChange(List<Double> weights, DataPlace place) implements Da
         return new MixtureChange(weights, found);
     }
 
-    /** The weights as the data ledger has them. */
+    /** Returns the weights as integers, as stored in the data ledger. */
     public List<Long> wholeWeights() {
         return Mixture.wholeWeights(weights);
     }

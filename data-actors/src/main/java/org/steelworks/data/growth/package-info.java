@@ -1,2 +1,2 @@
-/** What a run's data were at its beginning and what was changed since. Pure. */
+/** A run's initial data and later changes to it. No I/O. */
 package org.steelworks.data.growth;

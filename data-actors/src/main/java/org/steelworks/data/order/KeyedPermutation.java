@@ -2,7 +2,7 @@ package org.steelworks.data.order;
 
 /**
  * A permutation of 0 … n-1 chosen by (seed, key, pass), with random access in constant memory: a balanced Feistel
- * network with cycle walking. Immutable, safe for any thread.
+ * network with cycle walking. Immutable and thread-safe.
  *
  * <p>All arithmetic is on 64-bit words, modulo 2⁶⁴. Let {@code mix} be the finaliser of SplitMix64:
  * {@code z ^= z >>> 30; z *= BF58476D1CE4E5B9; z ^= z >>> 27; z *= 94D049BB133111EB; z ^= z >>> 31}, let G =
@@ -30,10 +30,10 @@ public final class KeyedPermutation {
     private final long[] roundKeys = new long[ROUNDS];
 
     /**
-     * @param n how many elements, 1 to 2⁶²
-     * @param seed of the run
-     * @param key of the ledger segment
-     * @param pass number of the pass through that segment, from 0
+     * @param n the number of elements, from 1 to 2⁶²
+     * @param seed the run's seed
+     * @param key the ledger segment's key
+     * @param pass the 0-based epoch within that segment
      */
     public KeyedPermutation(long n, long seed, long key, long pass) {
         if (n < 1 || n > LARGEST) {

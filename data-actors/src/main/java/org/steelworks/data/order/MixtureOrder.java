@@ -10,17 +10,17 @@ import org.steelworks.core.ledger.DataLedger;
 import org.steelworks.core.ledger.Mixture;
 import org.steelworks.core.ledger.MixtureSchedule;
 
-/** Sample n of a run is the next sample of the set that is drawn for it, in the order of that set. */
+/** Interleaves several sets. Each sample of the run is the next sample of the set that the mixture selects. */
 final class MixtureOrder implements SampleOrder {
     private final List<SampleOrder> orders;
     private final MixtureSchedule schedule;
     private final LongFunction<Mixture.Draw> draws;
-    /** Number in the ledger of each set's first block. */
+    /** The ledger-wide index of each set's first block. */
     private final long[] firstBlock;
 
     /**
-     * @param orders of the ledger's sets
-     * @param draws set and index within the set, by sample of the run; for any thread
+     * @param orders the order of each of the ledger's sets
+     * @param draws a thread-safe map from a run's sample to a set and an index within that set
      */
     MixtureOrder(DataLedger ledger, List<SampleOrder> orders, LongFunction<Mixture.Draw> draws) {
         this.orders = orders;
@@ -45,7 +45,7 @@ final class MixtureOrder implements SampleOrder {
     @Override
     public LongStream samplesOf(Set<Long> blocks, long first, long end) {
         if (orders.get(0) instanceof OriginalOrder) {
-            // its sets are not drawn by the schedule
+            // Steel-LLM's order selects sets at random instead of by the schedule.
             return SampleOrder.super.samplesOf(blocks, first, end);
         }
         return IntStream.range(0, orders.size()).boxed().flatMapToLong(set -> {

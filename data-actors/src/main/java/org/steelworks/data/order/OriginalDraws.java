@@ -6,12 +6,11 @@ import org.steelworks.core.ledger.Mixture;
 import org.steelworks.core.ledger.SetLedger;
 
 /**
- * The sets that the original loader draws: {@code random.Random(seed).choices(sets, weights)} for each sample, weights
- * divided by their sum. Keeps the draws of one window of samples and draws a window after the other, from the beginning
- * when an earlier one is asked for. Safe for any thread.
+ * Reproduces how Steel-LLM's loader selects a set for each sample: {@code random.Random(seed).choices(sets, weights)}
+ * with normalized weights. One window of draws is cached, and seeking backwards replays from the start. Thread-safe.
  *
- * <p>The weights are those of the ledger, whole numbers: their quotients may differ in the last bit from the original's,
- * which divides a recipe's decimals.
+ * <p>The ledger's weights are integers, whereas Steel-LLM normalizes the recipe's decimals. The quotients may differ in
+ * the last bit.
  */
 final class OriginalDraws {
     private static final int WINDOW = 1 << 16;
@@ -65,7 +64,7 @@ final class OriginalDraws {
         }
     }
 
-    /** {@code bisect_right} among all but the last. */
+    /** Like {@code bisect_right} on the cumulative weights, excluding the last. */
     private int choose(double point) {
         int set = 0;
         while (set < cumulated.length - 1 && point >= cumulated[set]) {

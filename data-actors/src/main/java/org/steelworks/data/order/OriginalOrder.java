@@ -6,9 +6,9 @@ import org.steelworks.core.ledger.Segment;
 import org.steelworks.core.ledger.SetLedger;
 
 /**
- * The original loader's order of one set for rank 0 of 1: {@code default_rng(seed).permutation(blocks)}, a new draw from the same
- * generator at every pass; added data get a permutation of their own behind the current one, then everything that is
- * not trained yet is shuffled in place.
+ * Reproduces Steel-LLM's sample order within one set, for a world size of 1. Each epoch is the next
+ * {@code permutation(blocks)} of one {@code default_rng(seed)}. Added blocks are permuted and appended to the current
+ * epoch, and then all unread blocks are shuffled in place.
  */
 final class OriginalOrder implements SampleOrder {
     private final long seed;

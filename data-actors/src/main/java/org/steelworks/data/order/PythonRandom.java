@@ -60,7 +60,7 @@ public final class PythonRandom {
         return drawn;
     }
 
-    /** Python's guess of what a set of the drawn numbers takes: it draws from a list where that is no longer. */
+    /** CPython's {@code setsize}. Populations up to this size are sampled from a list instead of by rejection. */
     private static long fewest(int count) {
         long table = 1;
         while (table < 3L * count) {

@@ -12,29 +12,29 @@ import org.steelworks.core.ledger.SetLedger;
 import org.steelworks.core.spec.DataSpec;
 
 /**
- * Which block is the i-th sample of a run: a function of (order, seed, data ledger, i) alone, whatever the number of
- * workers and whatever was asked before. Safe for any thread.
+ * Maps a run's sample index to a block. The mapping depends only on the order, the seed and the data ledger, not on the
+ * number of workers or on earlier calls. Thread-safe.
  *
- * <p>Blocks are numbered through the ledger ({@link org.steelworks.core.ledger.BlockTable}). With several sets, each
- * sample is the next one of the set that the mixture draws, and each set has an order of its own. A set that has
- * delivered all its blocks begins its next pass, which has another order; there is no end.
+ * <p>Blocks are numbered across the ledger ({@link org.steelworks.core.ledger.BlockTable}). With several sets, each
+ * sample is the next one from the set that the mixture selects. Each set has its own order, and starts a new epoch
+ * (pass) when it is exhausted, so the sequence is infinite.
  */
 public sealed interface SampleOrder permits SegmentOrder, OriginalOrder, MixtureOrder {
 
-    /** Number of the block that is sample {@code sample}, from 0. */
+    /** Returns the block for a 0-based sample index. */
     long blockOf(long sample);
 
     /**
-     * The samples from {@code first} to before {@code end} that are one of these blocks, in any order. The original order has no inverse,
-     * so it looks at every sample. The others take time proportional to the number of passes.
+     * Returns the samples in {@code [first, end)} that map to one of these blocks, in any order. Steel-LLM's order has
+     * no inverse, so it scans every sample. The other orders take time proportional to the number of epochs.
      */
     default LongStream samplesOf(Set<Long> blocks, long first, long end) {
         return LongStream.range(first, end).filter(sample -> blocks.contains(blockOf(sample)));
     }
 
     /**
-     * Each pass of each segment in an order of its own, by {@link KeyedPermutation}; sets are drawn by the ledger's
-     * {@link MixtureSchedule}. Constant memory.
+     * Shuffles each epoch of each segment with a {@link KeyedPermutation}, and selects sets by the ledger's
+     * {@link MixtureSchedule}. Uses constant memory.
      */
     static SampleOrder permuted(long seed, DataLedger ledger) {
         return mixed(
@@ -47,8 +47,8 @@ public sealed interface SampleOrder permits SegmentOrder, OriginalOrder, Mixture
     }
 
     /**
-     * Blocks as they lie in the shards of their set; blocks that were not trained when data were added come before the
-     * added. Sets are drawn as with {@link #permuted}.
+     * Reads blocks in storage order. Added blocks follow the unread blocks of the current epoch. Sets are selected as
+     * in {@link #permuted}.
      */
     static SampleOrder sequential(DataLedger ledger) {
         return mixed(
@@ -58,13 +58,13 @@ public sealed interface SampleOrder permits SegmentOrder, OriginalOrder, Mixture
     }
 
     /**
-     * The order of the original loader for rank 0 of 1, drawn from NumPy's generator and, with several sets, Python's: to
-     * compare with it. Holds one pass of each set in memory (4 bytes a block) and draws everything before the sample
-     * asked for, so it is for forward reading. The ledger's shards must be in the original's order, ascending by its
-     * MD5 identity within a segment.
+     * Reproduces Steel-LLM's order for a world size of 1, for comparisons. It uses NumPy's generator for blocks and
+     * Python's for sets.
      *
-     * @throws IllegalArgumentException where the weights of the sets were changed: the original draws all samples of a run
-     *     with those of its beginning
+     * <p>It holds one epoch per set in memory (4 bytes per block) and replays all earlier draws, so it suits only
+     * sequential reading. Within a segment, shards must be sorted by Steel-LLM's MD5 identity.
+     *
+     * @throws IllegalArgumentException if the mixture weights were changed, which Steel-LLM does not support
      */
     static SampleOrder original(long seed, DataLedger ledger) {
         if (!ledger.changes().isEmpty()) {

@@ -8,13 +8,12 @@ import org.steelworks.core.ledger.Segment;
 import org.steelworks.core.ledger.SetLedger;
 
 /**
- * Orders one set by its segments. The first pass of a segment mixes what the previous segment had still to deliver in its
- * pass with the segment's own blocks; later passes mix all blocks of the set up to and including the
- * segment.
+ * The sample order of one set, by ledger segment. A segment's first pass covers its own blocks and the unread blocks of
+ * the interrupted pass. Later passes cover all blocks up to and including the segment.
  */
 final class SegmentOrder implements SampleOrder {
 
-    /** Which of n elements is the i-th of a pass. */
+    /** Maps position i of a pass to one of n elements. */
     interface PassOrder {
         long elementAt(long n, long key, long pass, long i);
     }
@@ -57,7 +56,10 @@ final class SegmentOrder implements SampleOrder {
         return blockOf(segment, sample);
     }
 
-    /** The block that is {@code sample} when {@code segment} is the last one; carried samples lead one segment back. */
+    /**
+     * Returns a sample's block as if {@code segment} were the last. Carried-over samples are resolved in the previous
+     * segment.
+     */
     private long blockOf(int segment, long sample) {
         Segment current = segments.get(segment);
         long used = sample - current.firstSample();

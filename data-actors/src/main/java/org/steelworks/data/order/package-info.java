@@ -1,2 +1,2 @@
-/** Which block is the i-th sample of a run, and the generators that this depends on. Pure. */
+/** The mapping from sample index to block, and the random generators that it uses. No I/O. */
 package org.steelworks.data.order;

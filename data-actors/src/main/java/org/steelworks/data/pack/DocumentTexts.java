@@ -9,7 +9,7 @@ import org.steelworks.data.document.Reject;
 import org.steelworks.data.read.format.FieldRule;
 import org.steelworks.data.read.input.FormatScan;
 
-/** The documents that packing the same files would encode, for those who want the texts alone. Not thread-safe. */
+/** Reads the same documents as packing does, without tokenizing them. Not thread-safe. */
 public final class DocumentTexts {
     private final InputFiles files;
     private final List<Reject> firstRejects = new ArrayList<>();
@@ -19,21 +19,21 @@ public final class DocumentTexts {
         this.files = files;
     }
 
-    /** Hears how far reading is, now and then. */
+    /** Receives periodic progress updates. */
     public interface Progress {
         void read(long bytes, long total);
     }
 
     /**
-     * Looks up files and folders.
+     * Finds the input files.
      *
-     * @throws java.nio.file.NoSuchFileException where there is none, or no text in them
+     * @throws java.nio.file.NoSuchFileException if a path does not exist or contains no text
      */
     public static DocumentTexts in(List<Path> paths) throws IOException {
         return new DocumentTexts(InputFiles.find(paths, false));
     }
 
-    /** Hands over all documents, in an order that does not depend on where the files lie. */
+    /** Passes each document to the consumer, in an order that does not depend on the files' location. */
     public void forEach(Consumer<String> texts, Progress progress) throws IOException {
         long total = files.bytes();
         long done = 0;
@@ -69,12 +69,12 @@ public final class DocumentTexts {
         }
     }
 
-    /** Rows and files that hold no text. */
+    /** The number of rows and files without usable text. */
     public long rejected() {
         return rejected;
     }
 
-    /** The first of them. */
+    /** The first rejected rows and files. */
     public List<Reject> firstRejects() {
         return List.copyOf(firstRejects);
     }

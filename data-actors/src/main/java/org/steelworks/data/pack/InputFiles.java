@@ -19,15 +19,15 @@ import org.steelworks.data.read.input.PassedOver;
 import org.steelworks.data.read.record.ReadingRules;
 
 /**
- * The files to pack behind the given files and folders, in an order that does not depend on where the folders lie: the jsonl
- * files of a folder, or, where it has none, all that are text.
+ * The files to pack, in an order that does not depend on the folders' location. A folder contributes its JSONL files
+ * or, if it has none, all its text files.
  *
- * @param files sorted by name
- * @param notes files that were passed over, and why
+ * @param files the files, sorted by name
+ * @param notes which files were skipped, and why
  */
 record InputFiles(List<Input> files, List<String> notes) {
     private static final List<String> ENDINGS = List.of(".jsonl", ".jsonl.gz", ".jsonl.zst");
-    /** What cleaning, and the job that it is, write beside documents. */
+    /** The files that a preprocessing job writes next to its documents. */
     private static final Set<String> NOT_DOCUMENTS =
             Set.of("quarantine.jsonl", "trace.jsonl", "events.jsonl", "report.json", "report.html");
 
@@ -38,7 +38,7 @@ record InputFiles(List<Input> files, List<String> notes) {
      */
     record Input(String name, Path path, long bytes) {}
 
-    /** @param jsonlOnly whether other texts do not count */
+    /** @param jsonlOnly whether to ignore other text formats */
     static InputFiles find(List<Path> roots, boolean jsonlOnly) throws IOException {
         List<Input> found = new ArrayList<>();
         List<String> notes = new ArrayList<>();

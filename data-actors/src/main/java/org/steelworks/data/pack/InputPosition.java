@@ -1,12 +1,12 @@
 package org.steelworks.data.pack;
 
 /**
- * A place between two records, from which reading can continue.
+ * A position between two records, from which reading can resume.
  *
- * @param file index among the files of a process
- * @param offset first byte of a range of lines; 0 in a file that can only be read from its start
- * @param lines before that byte
- * @param records between that byte and this place
+ * @param file the index among the process's files
+ * @param offset the first byte of a range of lines, or 0 if the file can only be read from its start
+ * @param lines the number of lines before that byte
+ * @param records the number of records between that byte and this position
  */
 record InputPosition(int file, long offset, long lines, long records) {
     static InputPosition startOf(int file) {

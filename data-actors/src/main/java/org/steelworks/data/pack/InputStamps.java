@@ -37,7 +37,7 @@ final class InputStamps {
         return last.get(last.size() - 1);
     }
 
-    /** Empty if the inputs have no such place. */
+    /** Returns the digest of the inputs up to a point, or an empty string if the point is out of range. */
     String upTo(ResumePoint point) {
         List<String> ofShare = point.process() < digests.size() ? digests.get(point.process()) : List.of();
         return point.position().file() < ofShare.size()

@@ -13,23 +13,23 @@ import java.util.function.Consumer;
 import org.steelworks.core.io.Daemons;
 
 /**
- * Works on several threads and hands results over in the order of the tasks, on the caller's thread. Holds a bounded number of
- * tasks. Its caller is one thread.
+ * Runs a bounded number of tasks in parallel, and delivers their results in submission order on the calling thread. Use
+ * it from one thread only.
  *
- * @param <R> what a task gives
+ * @param <R> the result type
  */
 public final class OrderedTasks<R> implements AutoCloseable {
     private final ExecutorService threads;
     private final int window;
     private final Deque<Future<R>> running = new ArrayDeque<>();
 
-    /** @param name of the threads */
+    /** @param name the name of the worker threads */
     public OrderedTasks(String name, int parallelism) {
         this.window = 2 * parallelism + 1;
         this.threads = Executors.newFixedThreadPool(parallelism, Daemons.named(name));
     }
 
-    /** Takes a task; may hand over earlier results and waits while too much is under way. */
+    /** Submits a task. If too many are in flight, waits for earlier results and passes them to {@code ready}. */
     public void add(Callable<R> task, Consumer<R> ready) {
         submit(task);
         while (isFull()) {
@@ -37,7 +37,7 @@ public final class OrderedTasks<R> implements AutoCloseable {
         }
     }
 
-    /** Hands over everything taken so far. */
+    /** Waits for all submitted tasks and delivers their results. */
     public void flush(Consumer<R> ready) {
         while (!running.isEmpty()) {
             handOver(ready);

@@ -5,26 +5,29 @@ import java.util.List;
 /**
  * Consecutive records of one file, parsed and tokenized.
  *
- * @param rows numbered from the start of the byte range, or of the file if it is not read in ranges
- * @param lines of the byte range; 0 if the file is not read in ranges
- * @param blankLines that no earlier batch has counted
- * @param end bytes of the file that were read up to the end of this batch
+ * @param rows the records, numbered from the start of the byte range, or of the file if it is not read in ranges
+ * @param lines the number of lines in the byte range, or 0 if the file is not read in ranges
+ * @param blankLines the number of blank lines not counted by an earlier batch
+ * @param end the number of the file's bytes read by the end of this batch
  */
 record PackBatch(List<Row> rows, long lines, long blankLines, long end, Boundary boundary) {
 
-    /** What ends with a batch. */
+    /** Whether a batch ends a byte range or a file. */
     enum Boundary {
         NONE,
         RANGE,
         FILE
     }
 
-    /** What a record became. */
+    /** A tokenized or rejected record. */
     sealed interface Row {
         long number();
     }
 
-    /** @param ids with the end token; null if the text holds half of a surrogate pair, by Steel-LLM's rules only */
+    /**
+     * @param ids the token IDs, including the end token. Under Steel-LLM's rules, null if the text has an unpaired
+     *     surrogate.
+     */
     @SuppressWarnings("ArrayRecordComponent")
     record Document(long number, int[] ids, boolean delimited) implements Row {
         Document at(long line) {

@@ -20,22 +20,17 @@ import org.steelworks.data.read.record.TextField;
 import org.steelworks.data.read.unit.TextFiles;
 import org.steelworks.text.encoding.Encoding;
 
-/** The texts of one file that is packed, read like those that are cleaned. */
+/** Reads the texts of one input file, with the same readers as preprocessing. */
 record PackInput(InputFiles.Input file, FormatScan.Found found) {
     static final int LONGEST_LINE = 1 << 29;
 
     private static final int REPORT_EVERY_ROWS = 256;
-    /** What cleaning writes: a text in {@code text}, which may be empty. */
+    /** Parses preprocessing output, whose {@code text} field may be empty. */
     private static final RawParser PLAIN = RawFormat.JSONL.parser(ReadingRules.CORRECTED, TextField.TEXT);
-    /** Of files that are not read line by line. */
+    /** The document size limit for files that are not read line by line. */
     private static final int LONGEST_DOCUMENT = 64 << 20;
 
-    /**
-     * What a row gives: a text, or the reason why there is none.
-     *
-     * @param text or null
-     * @param reject or null
-     */
+    /** A row's text, or the reason why it was rejected. The other component is null. */
     record Row(String text, Reject reject) {}
 
     static PackInput open(InputFiles.Input file, FieldRule fields) throws IOException, FormatScan.NotRead {
@@ -46,9 +41,9 @@ record PackInput(InputFiles.Input file, FormatScan.Found found) {
     }
 
     /**
-     * Reads to the end.
+     * Reads all rows.
      *
-     * @param progress hears the bytes read from disk, now and then
+     * @param progress periodically receives the number of bytes read from disk
      */
     void forEach(Consumer<Row> rows, LongConsumer progress) throws IOException {
         RawParser parser = parser();

@@ -25,21 +25,22 @@ import org.steelworks.data.shard.ShardIndex;
 import org.steelworks.data.shard.ShardWriter;
 
 /**
- * The finished shards of a packing, each with the point from which the packing continues. Shards are synced and hashed
- * in the background, and their line is appended afterwards. A lost or torn line only repeats work, so the journal
- * itself is not synced. Its lock keeps a second packing out of the folder. Not thread-safe.
+ * Records the finished shards of a packing job, each with the point from which the job can resume. Not thread-safe.
+ *
+ * <p>Shards are synced and hashed in the background before their line is appended. A lost or torn line only repeats
+ * work, so the journal itself is not synced. Its lock keeps a second job out of the folder.
  */
 final class PackJournal implements Closeable {
     private static final int SEALING_THREADS = 4;
 
     /**
-     * One line.
+     * One line of the journal.
      *
-     * @param options all that decides the output, apart from the inputs
+     * @param options a digest of everything but the inputs that affects the output
      * @param inputs see {@link InputStamps}
-     * @param outputs digest of the sizes and times of the shards' files
-     * @param shards sealed since the line before
-     * @param remainder what became of the last tokens if the process has ended; otherwise empty
+     * @param outputs a digest of the sizes and times of the shards' files
+     * @param shards the shards sealed since the previous line
+     * @param remainder how the last tokens were handled if the process has ended, otherwise empty
      */
     record Entry(
             String options,
@@ -131,7 +132,7 @@ final class PackJournal implements Closeable {
         return Sha256.of(stamp.toString());
     }
 
-    /** Those that exist: a shard of padding has no source file. */
+    /** Returns the shards' existing files. A padding-only shard has no source file. */
     private List<Path> files(List<ShardIndex.Shard> shards) {
         return shards.stream()
                 .flatMap(shard -> ShardFolder.files(folder, shard).stream())

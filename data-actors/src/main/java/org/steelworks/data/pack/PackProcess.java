@@ -13,7 +13,7 @@ import org.steelworks.data.shard.format.RemainderRule;
 /** The ordered writer. It packs the files of one process of a {@link PackPlan} into one series of shards. */
 final class PackProcess {
 
-    /** What is shared by the processes of one packing. */
+    /** State shared by all processes of a packing job. */
     record Shared(PackPlan plan, RejectLog quarantine, Tally tally, PackJournal journal, int groupRows) {}
 
     private final Shared shared;

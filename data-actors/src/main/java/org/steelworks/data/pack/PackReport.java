@@ -5,16 +5,16 @@ import org.steelworks.data.document.Reject;
 import org.steelworks.data.shard.ShardIndex;
 
 /**
- * What a packing did.
+ * The result of a packing job.
  *
  * @param index the published index
- * @param documents written
- * @param tokens written, padding not counted
- * @param blankLines passed over
- * @param rejected rows that became no document; all are in {@code quarantine.jsonl} of the output folder
- * @param firstRejects the first of them, at most {@value #FIRST_REJECTS}
- * @param engine what made ids of text, and why, as a sentence
- * @param notes what else a user should know, a sentence each: files passed over, remainders, processes that stopped
+ * @param documents the number of documents written
+ * @param tokens the number of tokens written, excluding padding
+ * @param blankLines the number of blank lines skipped
+ * @param rejected the number of rejected rows, which are listed in the output's {@code quarantine.jsonl}
+ * @param firstRejects the first rejected rows, at most {@value #FIRST_REJECTS}
+ * @param engine a sentence on which tokenizer implementation was used, and why
+ * @param notes notes on skipped files, remainders and stopped processes, one sentence each
  */
 public record PackReport(
         ShardIndex index,

@@ -2,28 +2,28 @@ package org.steelworks.data.pack;
 
 import org.steelworks.data.read.format.FieldRule;
 
-/** How rows become documents, in which order, and what becomes of bad ones and of the remainder. */
+/** Determines how rows become documents, their order, and the handling of bad rows and of the last partial shard. */
 public sealed interface PackRules {
 
-    /** Where a row keeps its text. */
+    /** The fields that hold a row's text. */
     FieldRule fields();
 
     /**
-     * Nothing is lost: files in sorted order, the tokenizer's eos behind each document, bad rows quarantined and the
-     * rest of their file used, the remainder written once.
+     * The lossless rules. Files are read in sorted order, and each document ends with the tokenizer's EOS token. Bad
+     * rows are quarantined without affecting the rest of their file. The last partial shard is written once.
      */
     record Corrected(FieldRule fields) implements PackRules {}
 
     /**
-     * As the original does it: files shuffled by Python's generator with seed 666 and dealt to processes, rows encoded
-     * in groups, a process that meets a malformed row abandons its group and its remaining files.
+     * Steel-LLM's rules. Files are shuffled by Python's generator with seed 666 and distributed over processes. Rows
+     * are encoded in groups. At a malformed row, a process abandons the group and its remaining files.
      *
-     * @param set names the shards and the fields
-     * @param processes at most; the original ran 64
-     * @param groupRows rows that are encoded together; only matters where a process stops. The original: 10,000
+     * @param set determines the shard names and the text fields
+     * @param processes the maximum number of processes. Steel-LLM used 64.
+     * @param groupRows the number of rows per group, which matters only if a process stops. Steel-LLM used 10,000.
      */
     record Original(SourceSet set, int processes, int groupRows) implements PackRules {
-        /** What the original appends to each document, whatever the tokenizer. */
+        /** Steel-LLM appends this to each document, regardless of the tokenizer. */
         static final String DOCUMENT_END = "<|im_end|>";
 
         static final long FILE_ORDER_SEED = 666;

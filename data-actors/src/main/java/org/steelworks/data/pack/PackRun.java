@@ -18,9 +18,9 @@ import org.steelworks.text.tokens.InvalidTokenizer;
 import org.steelworks.text.tokens.Tokenizer;
 
 /**
- * Packs jsonl text into a folder of shards with an index. The result depends on the inputs and the rules alone, not on
- * the number of threads. Killed at any moment it leaves a folder without an index, and the next run continues after
- * the last finished shard.
+ * Tokenizes text and packs it into a folder of shards with an index. The result depends only on the inputs and rules,
+ * not on the number of threads. An interrupted run leaves no index, and the next run resumes after the last finished
+ * shard.
  */
 public final class PackRun {
     /** Raise this when the same inputs give other tokens or batches, so that an unfinished packing starts again. */
@@ -56,10 +56,11 @@ public final class PackRun {
     }
 
     /**
-     * Packs. Blocks until done; writes and reports on the caller's thread.
+     * Packs the inputs, blocking until done. Writes and reports on the calling thread.
      *
-     * @param notices gets what cannot wait for the report: work that is kept or repeated, and a lack of disk space
-     * @throws IOException when an input, the tokenizer or the output folder cannot be used; nothing is published then
+     * @param notices receives immediate notices about reused or repeated work and about low disk space
+     * @throws IOException if an input, the tokenizer or the output folder is unusable, in which case nothing is
+     *     published
      */
     public static PackReport run(PackSpec spec, Consumer<PackProgress> listener, Consumer<String> notices)
             throws IOException {

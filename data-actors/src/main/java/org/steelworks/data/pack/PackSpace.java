@@ -16,9 +16,10 @@ record PackSpace(PackSpec spec, InputFiles inputs, RowEncoder encoder, TokenType
     private static final long SAMPLE_BYTES = 4 << 20;
 
     /**
-     * Warns if the estimate does not fit. A sample can mislead, so only twice the free space is refused.
+     * Warns if the estimate exceeds the free space. A sample can mislead, so this throws only if half the estimate does
+     * not fit.
      *
-     * @param written bytes of the shards that are finished
+     * @param written the size of the finished shards
      */
     Optional<String> check(long free, long written) throws IOException {
         if (bytesOf((double) inputs.bytes() * MOST_TOKENS_PER_BYTE) - written <= free) {

@@ -4,16 +4,16 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * What to pack, and how.
+ * The configuration of a packing job.
  *
- * @param inputs files and folders of jsonl text, plain, {@code .gz} or {@code .zst}; folders are read with all below them
- * @param tokenizer folder of the tokenizer
- * @param out folder for the shards; must not hold shards already
- * @param blockLength tokens of a block, the one that is only a target included (2049 for sequences of 2048)
- * @param blocksPerShard blocks of every shard; {@link #FIT} chooses {@value #FIT_BLOCKS}, and just as many as needed
- *     where all text fits one shard (the original's {@value #ORIGINAL_BLOCKS} under its rules)
- * @param rules how rows become documents and what becomes of bad ones
- * @param parallelism threads that parse and tokenize; does not change the result
+ * @param inputs JSONL files (plain, {@code .gz} or {@code .zst}), and folders that are read recursively
+ * @param tokenizer the tokenizer's folder
+ * @param out the output folder, which must not contain shards yet
+ * @param blockLength the number of tokens per block: the sequence length plus one
+ * @param blocksPerShard the number of blocks per shard. {@link #FIT} selects {@value #FIT_BLOCKS}, or fewer if all text
+ *     fits in one shard. Under Steel-LLM's rules it selects {@value #ORIGINAL_BLOCKS}.
+ * @param rules how rows become documents and how bad rows are handled
+ * @param parallelism the number of threads that parse and tokenize, which does not affect the result
  */
 public record PackSpec(
         List<Path> inputs,
@@ -23,7 +23,7 @@ public record PackSpec(
         int blocksPerShard,
         PackRules rules,
         int parallelism) {
-    /** Lets the text decide on the length of shards. */
+    /** Chooses the shard size automatically. */
     public static final int FIT = 0;
 
     static final int FIT_BLOCKS = 16_384;

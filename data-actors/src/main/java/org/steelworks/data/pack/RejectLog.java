@@ -18,7 +18,7 @@ import org.steelworks.data.read.unit.Quarantine;
 import org.steelworks.data.shard.ShardFolder;
 import org.steelworks.data.shard.ShardWriter;
 
-/** Keeps every row that became no document: all of them in {@code quarantine.jsonl}, the first ones in memory. */
+/** Writes all rejected rows to {@code quarantine.jsonl}, and keeps the first ones in memory. */
 final class RejectLog implements AutoCloseable {
 
     private final Path file;

@@ -1,14 +1,14 @@
 package org.steelworks.data.pack;
 
 /**
- * The writer's state between two records. A resumed packing repeats the work from here, and discards the tokens that
- * belong to finished shards.
+ * The writer's state between two records. A resumed job repeats the work from here, and discards the tokens that belong
+ * to finished shards.
  *
- * @param process index in the {@link PackPlan}
- * @param tokens that this process has packed
- * @param counts of all processes
- * @param rejected rows of all processes
- * @param quarantineBytes length of their lines in {@code quarantine.jsonl}
+ * @param process the index in the {@link PackPlan}
+ * @param tokens the number of tokens that this process has packed
+ * @param counts the totals over all processes
+ * @param rejected the number of rejected rows over all processes
+ * @param quarantineBytes the length of {@code quarantine.jsonl} at this point
  */
 record ResumePoint(
         int process, InputPosition position, long tokens, Tally.Counts counts, long rejected, long quarantineBytes) {

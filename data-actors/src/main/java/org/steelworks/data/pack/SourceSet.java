@@ -5,7 +5,7 @@ import java.util.Locale;
 import java.util.stream.Collectors;
 import org.steelworks.data.read.format.FieldRule;
 
-/** The data sets of the original's packing step: they name the shards and say where a row keeps its text. */
+/** The datasets of Steel-LLM's packing step. Each determines the shard names and the text fields. */
 public enum SourceSet {
     CHAT(FieldRule.TEXT),
     SKY(FieldRule.TEXT),
@@ -19,7 +19,7 @@ public enum SourceSet {
         this.fields = fields;
     }
 
-    /** Where a row of the set keeps its text. */
+    /** The fields that hold a row's text. */
     public FieldRule fields() {
         return fields;
     }
@@ -29,7 +29,7 @@ public enum SourceSet {
         return name().toLowerCase(Locale.ROOT);
     }
 
-    /** The set called {@code name}, in the original's spelling. */
+    /** Looks up a dataset by its name in Steel-LLM. */
     public static SourceSet of(String name) {
         for (SourceSet set : values()) {
             if (set.prefix().equals(name)) {

@@ -2,7 +2,7 @@ package org.steelworks.data.pack;
 
 import java.util.function.Consumer;
 
-/** Counts what a packing has done and tells the listener. Used on one thread. */
+/** Counts a packing job's progress and reports it to the listener. Not thread-safe. */
 final class Tally {
     private final long bytesTotal;
     private final Consumer<PackProgress> listener;
@@ -12,7 +12,7 @@ final class Tally {
     private long blankLines;
     private long shards;
 
-    /** @param bytesDone of the files that were read to their end */
+    /** @param bytesDone the total size of the fully read files */
     record Counts(long bytesDone, long documents, long tokens, long blankLines) {}
 
     /** Continues from earlier counts. */

@@ -1,13 +1,12 @@
 package org.steelworks.data.plan;
 
 /**
- * Which samples a step and each of its leaves consist of: a function of the recipe's batch shape alone, not of workers.
- * Step s (from 1) takes the samples (s-1)·globalBatch … s·globalBatch - 1; leaf v of it the v-th run of
- * microBatch·accumulate among them, in order.
+ * Maps steps and leaves to samples, independently of the number of workers. Step s, counted from 1, has the samples
+ * (s-1)·globalBatch … s·globalBatch - 1. Its leaves are consecutive groups of microBatch·accumulate samples.
  *
- * @param globalBatch sequences of a step
- * @param microBatch sequences of a forward and backward call
- * @param accumulate micro-batches summed inside a leaf
+ * @param globalBatch the number of sequences per step
+ * @param microBatch the number of sequences per forward and backward pass
+ * @param accumulate the number of micro-batches accumulated in a leaf
  */
 public record FeedPlan(int globalBatch, int microBatch, int accumulate) {
 
@@ -24,17 +23,17 @@ public record FeedPlan(int globalBatch, int microBatch, int accumulate) {
         }
     }
 
-    /** Sequences of a leaf. */
+    /** The number of sequences per leaf. */
     public int leafSamples() {
         return microBatch * accumulate;
     }
 
-    /** Leaves of a step. */
+    /** The number of leaves per step. */
     public int leaves() {
         return globalBatch / leafSamples();
     }
 
-    /** All samples of a step, counted from 1. */
+    /** Returns the samples of a 1-based step. */
     public SampleRange step(long step) {
         checkStep(step);
         return new SampleRange(Math.multiplyExact(step - 1, (long) globalBatch), globalBatch);
@@ -48,7 +47,10 @@ public record FeedPlan(int globalBatch, int microBatch, int accumulate) {
         return new SampleRange(step(step).first() + (long) leaf * leafSamples(), leafSamples());
     }
 
-    /** The next sample index once {@code stepsDone} steps are done: the part of the data state beside the ledger. */
+    /**
+     * Returns the next sample index after {@code stepsDone} steps. With the data ledger, it is the data loader's whole
+     * state.
+     */
     public long nextSample(long stepsDone) {
         return Math.multiplyExact(stepsDone, (long) globalBatch);
     }

@@ -5,88 +5,89 @@ import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
 
 /**
- * Which node feeds a run: the one that does as long as it can, else another that has the shards, data nodes before the
- * node of the run's coordinator, which need not even read them where others have them. Pure.
+ * Decides which node feeds a run. The current node is kept while it works. Otherwise another node with the shards is
+ * chosen. The coordinator's node is the last resort, and opens the shards only if no data node has them. A pure
+ * function.
  */
 public final class FeedRule {
-    /** How a node stands to the shards of a run. */
+    /** A node's status with respect to a run's shards. */
     public enum Standing {
-        /** Nobody asked it yet; only the coordinator's own node is ever left unasked. */
+        /** Not yet asked to open the shards. Applies only to the coordinator's node. */
         UNASKED,
-        /** It was asked and reads them. */
+        /** The node is opening the shards. */
         ASKED,
-        /** It has all of them open. */
+        /** The node has all shards open. */
         HAS,
-        /** It has them, and has not answered for long. */
+        /** The node has the shards, but has stopped responding. */
         SILENT,
-        /** It cannot open them. */
+        /** The node cannot open the shards. */
         LACKS,
-        /** It had them, and they or its feed failed. */
+        /** The node had the shards open, but a shard or its feed failed. */
         BROKE
     }
 
-    /** Whether nodes may join that are not there yet. */
+    /** Whether more nodes may join the cluster. */
     public enum Others {
-        /** No: what nobody has now nobody will have. */
+        /** No more nodes are expected. */
         NONE,
-        /** Yes, some time. */
+        /** Nodes may join at any time. */
         MAY_COME,
-        /** Those of before are about to be back: the own node is not asked yet. */
+        /** Earlier nodes are expected to rejoin soon, so the coordinator's node is not asked yet. */
         AWAITED
     }
 
     /**
-     * Whether nodes that lack shards are asked again, to which they may have been copied since.
+     * When to retry nodes that lacked shards, which may have been copied to them since.
      *
-     * @param due while nobody feeds the run: they were asked long ago
-     * @param beforeFailing before the run is given up: they were not yet since somebody fed it
+     * @param due whether the retry interval has elapsed. Applies while the run has no feed.
+     * @param beforeFailing whether to retry once more before failing the run
      */
     public record Again(boolean due, boolean beforeFailing) {}
 
     /**
-     * A node.
+     * A candidate node.
      *
-     * @param own whether it is the coordinator's
-     * @param reason why it lacks the shards or broke, else empty
+     * @param own whether it is the coordinator's node
+     * @param reason why it lacks the shards or has failed, otherwise empty
      */
     public record Seat(String node, boolean own, Standing standing, String reason) {}
 
-    /** What to do, with a sentence why. */
+    /** An action and its reason. */
     public sealed interface Decision {
         Reason reason();
     }
 
-    /** All stays as it is. */
+    /** Keep the current node. */
     public record Keep(Reason reason) implements Decision {}
 
-    /** The seat with this index feeds the run from now on. */
+    /** Switch to the candidate with this index. */
     public record Take(int seat, Reason reason) implements Decision {}
 
-    /** Have the own node open the shards. */
+    /** Ask the coordinator's node to open the shards. */
     public record AskOwn(Reason reason) implements Decision {}
 
     /**
-     * Have all nodes that lack shards open them again.
+     * Retry all nodes that lack shards.
      *
-     * @param last because the run is given up otherwise
+     * @param last whether this is the final attempt before the run fails
      */
     public record AskAgain(boolean last, Reason reason) implements Decision {}
 
-    /** Nobody feeds the run for the time being. */
+    /** No node can feed the run yet. */
     public record Wait(Reason reason) implements Decision {}
 
-    /** Nobody can, and that will not change by itself. */
+    /** No node can feed the run, and waiting will not help. */
     public record Fail(Reason reason) implements Decision {}
 
     private FeedRule() {}
 
     /**
-     * Decides anew after each change.
+     * Decides on the next action. Call it after every change.
      *
-     * @param seats all nodes that there are, the own one among them
-     * @param current index of the one that feeds the run, or -1
-     * @param left why the one that did is not among the seats any more, or empty
-     * @param begins whether the run is new: what all nodes have under its paths is compared before any of it is trained
+     * @param seats all nodes, including the coordinator's
+     * @param current the index of the feeding node, or -1
+     * @param left why the previous feeding node is no longer a candidate, or empty
+     * @param begins whether the run is new. If so, all nodes must reply first, so that their shards can be compared.
      */
     public static Decision decide(
             List<Seat> seats, int current, Reason left, boolean begins, Others others, Again again) {
@@ -138,7 +139,9 @@ public final class FeedRule {
                 .toList();
     }
 
-    /** The first other node that has them, else the own one if it has, else -1. */
+    /**
+     * Returns the index of the first data node with the shards, else of the coordinator's node if it has them, else -1.
+     */
     private static int withShards(List<Seat> seats) {
         int own = -1;
         for (int i = 0; i < seats.size(); i++) {

@@ -3,8 +3,8 @@ package org.steelworks.data.plan;
 /**
  * Consecutive samples of a run.
  *
- * @param first sample index, from 0
- * @param count how many; at least 1
+ * @param first the 0-based index of the first sample
+ * @param count the number of samples, at least 1
  */
 public record SampleRange(long first, int count) {
 

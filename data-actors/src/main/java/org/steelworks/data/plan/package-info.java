@@ -1,2 +1,2 @@
-/** Which samples a leaf of a step consists of, and how far ahead they may be asked for. Pure. */
+/** Maps steps and leaves to samples, and decides which node feeds a run. No I/O. */
 package org.steelworks.data.plan;

@@ -7,8 +7,8 @@ import java.nio.charset.StandardCharsets;
 import org.steelworks.data.read.record.DamagedInput;
 
 /**
- * The jsonl files of a tar archive, one behind the other with a line end between them. Other entries are passed over.
- * Damage of the archive surfaces while reading, as a fault of the content. Not thread-safe.
+ * Concatenates the JSONL files of a tar archive, with a line break between them. Other entries are skipped. Reading a
+ * corrupt archive throws {@link DamagedInput}. Not thread-safe.
  */
 final class ArchiveStream extends BlockStream {
     private static final int BLOCK = 512;
@@ -19,17 +19,17 @@ final class ArchiveStream extends BlockStream {
     private static final int CHECKSUM_BYTES = 8;
     private static final int TYPE_AT = 156;
     private static final String ENDING = ".jsonl";
-    /** Longest entry read that tells about the next one. */
+    /** The size limit of an extended header, which is an entry that describes the next entry. */
     private static final int LONGEST_NOTE = 1 << 16;
 
     private final InputStream in;
     private final byte[] header = new byte[BLOCK];
     private long left;
     private long padding;
-    /** The next entry's name where it does not fit into its header; empty where it does. */
+    /** The next entry's name from an extended header, or empty if there is none. */
     private String longName = "";
 
-    /** The next entry's length where it does not fit into its header; negative where it does. */
+    /** The next entry's size from an extended header, or negative if there is none. */
     private long longSize = -1;
 
     private boolean any;
@@ -69,7 +69,7 @@ final class ArchiveStream extends BlockStream {
         in.close();
     }
 
-    /** Goes to the next jsonl file that is not empty. */
+    /** Advances to the next non-empty JSONL file. Returns false at the end of the archive. */
     private boolean nextFile() throws IOException {
         while (true) {
             skip(padding, in);
@@ -113,11 +113,11 @@ final class ArchiveStream extends BlockStream {
         String name = longName.isEmpty() ? text(0, NAME_BYTES) : longName;
         String last = name.substring(name.lastIndexOf('/') + 1);
         boolean regular = header[TYPE_AT] == '0' || header[TYPE_AT] == 0;
-        // Names with ._ are attributes that macOS puts beside the files.
+        // macOS stores file attributes in extra entries whose names start with "._".
         return regular && last.endsWith(ENDING) && !last.startsWith("._");
     }
 
-    /** Whether the entry tells about the next one, in GNU's way (L) or in that of POSIX (x). */
+    /** Whether the entry is an extended header for the next entry, in GNU (L) or POSIX (x) format. */
     private boolean isNote() {
         return header[TYPE_AT] == 'L' || header[TYPE_AT] == 'x';
     }
@@ -127,7 +127,7 @@ final class ArchiveStream extends BlockStream {
             longName = note.replace("\0", "");
             return;
         }
-        // Lines of the form: length, blank, key=value.
+        // Each line has the form "length key=value".
         for (String line : (Iterable<String>) note.lines()::iterator) {
             String entry = line.substring(line.indexOf(' ') + 1);
             if (entry.startsWith("path=")) {

@@ -7,11 +7,12 @@ import org.steelworks.data.read.record.RawLine;
 import org.steelworks.data.read.record.RecordSource;
 
 /**
- * The elements of a file that is one JSON array, one at a time. Strings and brackets alone say where an element ends, so
- * that one with a fault costs itself only; where the array itself is at fault, the rest of the file is not read.
+ * Streams the elements of a file that contains one JSON array. Element boundaries are found from quotes and brackets
+ * alone, so a malformed element does not affect the others. If the array itself is malformed, the rest of the file is
+ * not read.
  */
 final class ArraySource implements RecordSource {
-    /** Bytes behind the array that are looked at. */
+    /** How many bytes after the end of the array are read for the error report. */
     private static final int REST = 1 << 16;
 
     private final ByteCursor in;
@@ -21,7 +22,7 @@ final class ArraySource implements RecordSource {
     private boolean ended;
     private long elements;
 
-    /** @param longest longest element read, in bytes */
+    /** @param longest the maximum size of an element, in bytes */
     ArraySource(InputStream in, int longest) {
         this.in = new ByteCursor(in);
         this.longest = longest;
@@ -58,7 +59,7 @@ final class ArraySource implements RecordSource {
         in.close();
     }
 
-    /** Reads the bracket that opens the array and, where it is empty, the one that closes it. */
+    /** Reads the opening bracket, and the closing bracket if the array is empty. Returns false if there is no array. */
     private boolean begins() throws IOException {
         begun = true;
         int first = skipBlanks();

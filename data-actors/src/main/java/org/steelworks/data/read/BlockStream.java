@@ -3,7 +3,7 @@ package org.steelworks.data.read;
 import java.io.IOException;
 import java.io.InputStream;
 
-/** A stream whose bytes come in blocks; a single one is a block of its own. */
+/** An input stream that implements single-byte reads through the bulk read method. */
 abstract class BlockStream extends InputStream {
     @Override
     public final int read() throws IOException {

@@ -4,7 +4,7 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.io.InputStream;
 
-/** The bytes of a stream one at a time, with a look at the next. Not thread-safe. */
+/** Reads a stream byte by byte, with one byte of lookahead. Not thread-safe. */
 final class ByteCursor implements Closeable {
     static final int END = -1;
 
@@ -17,7 +17,7 @@ final class ByteCursor implements Closeable {
         this.in = in;
     }
 
-    /** The next byte, which stays the next one; {@link #END} at the end. */
+    /** Returns the next byte without consuming it, or {@link #END} at the end of the stream. */
     int peek() throws IOException {
         if (position >= limit) {
             position = 0;
@@ -34,7 +34,7 @@ final class ByteCursor implements Closeable {
         return next;
     }
 
-    /** Passes over the next byte and looks at the one behind it. */
+    /** Consumes one byte and peeks at the following byte. */
     int peekBehind() throws IOException {
         position++;
         return peek();

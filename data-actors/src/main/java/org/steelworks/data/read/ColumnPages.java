@@ -23,11 +23,14 @@ import org.apache.parquet.format.PageType;
 import org.steelworks.data.read.record.DamagedInput;
 
 /**
- * The pages of one column of a row group, read from the file one at a time: that bounds what a table holds in memory. Damage
- * leaves as an {@link UncheckedIOException} of a {@link DamagedInput}. Not thread-safe.
+ * Reads the pages of one Parquet column chunk one at a time, which bounds memory use. Corrupt data causes an
+ * {@link UncheckedIOException} that wraps a {@link DamagedInput}. Not thread-safe.
  */
 final class ColumnPages implements PageReader {
-    /** Bytes looked at for a page's header, which has no length of its own; more where statistics make it long. */
+    /**
+     * The size of the first read of a page header, whose length is not stored. Long statistics need a second, larger
+     * read.
+     */
     private static final int HEADER_LOOK = 1 << 12;
 
     private static final int LONGEST_HEADER = 1 << 24;
@@ -40,7 +43,7 @@ final class ColumnPages implements PageReader {
     private long position;
     private long bytesRead;
 
-    /** @param longest longest page read, packed or unpacked, in bytes */
+    /** @param longest the maximum size of a page, compressed or uncompressed, in bytes */
     ColumnPages(FileChannel file, ColumnMetaData column, int longest) throws IOException {
         this.file = file;
         this.codec = column.getCodec();
@@ -53,7 +56,7 @@ final class ColumnPages implements PageReader {
         }
     }
 
-    /** Where the column begins in the file. */
+    /** The file offset of the column's first page. */
     static long start(ColumnMetaData column) {
         long data = column.getData_page_offset();
         boolean dictionary = column.isSetDictionary_page_offset() && column.getDictionary_page_offset() > 0;
@@ -127,7 +130,7 @@ final class ColumnPages implements PageReader {
                 encoding(page.getEncoding()));
     }
 
-    /** The levels of such a page are never packed. */
+    /** Reads a version 2 data page. Its repetition and definition levels are never compressed. */
     private DataPage second(PageHeader header) throws IOException {
         DataPageHeaderV2 page = present(header.getData_page_header_v2());
         byte[] packed = packed(header);
@@ -192,8 +195,7 @@ final class ColumnPages implements PageReader {
                 bytesRead += bytes.length - in.available();
                 return header;
             } catch (IOException | RuntimeException e) {
-                // The bytes are in memory: whatever the parser throws is a fault of the content, or of a look too
-                // short.
+                // The bytes are in memory, so an exception means corrupt content or that too few bytes were read.
                 if (look == LONGEST_HEADER || bytes.length < look) {
                     throw new DamagedInput("a page header is damaged (" + e.getMessage() + ")");
                 }

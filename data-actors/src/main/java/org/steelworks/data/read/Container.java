@@ -12,9 +12,9 @@ import org.steelworks.data.read.record.ReadingRules;
 import org.steelworks.text.encoding.Encoding;
 import org.steelworks.text.encoding.Transcoded;
 
-/** How the records of a raw file lie in it. */
+/** How records are laid out in a raw file. */
 public enum Container {
-    /** One a line. */
+    /** One record per line. */
     LINES,
     /** Plain text between blank lines. */
     PARAGRAPHS,
@@ -24,15 +24,15 @@ public enum Container {
     ARCHIVE,
     /** Rows of a Parquet file. */
     TABLE,
-    /** JSON values one behind the other, each on several lines. */
+    /** Concatenated JSON values, each of which may span several lines. */
     VALUES,
-    /** Rows of text with separators, below a header. */
+    /** Delimiter-separated rows with a header. */
     CSV,
     /** Plain text that is one document. */
     WHOLE,
     /** A web page, which is one document. */
     HTML,
-    /** Another form of a document that has to be taken out of the file. */
+    /** An office document, whose text must be extracted. */
     OFFICE,
     /** Rows of the sheets of an Excel workbook. */
     WORKBOOK,
@@ -50,14 +50,15 @@ public enum Container {
     private static final byte[] ZIP_MARK = {'P', 'K', 3, 4};
     private static final Pattern CRAWL = Pattern.compile("\\.(warc|wet)(\\.(gz|zst|bz2|xz|zip))?\\z");
     private static final Pattern CRAWL_START = Pattern.compile("WARC/\\d\\.\\d+\\r?\\n");
-    /** An object that goes on in the next line: one that is whole ends its line with its bracket. */
+    /** Matches a JSON object that continues on the next line. A one-line object would end with its closing brace. */
     private static final Pattern OPEN_VALUE = Pattern.compile("\\{([^\\r\\n]*[{\\[,])?[ \\t]*\\r?\\n");
 
     /**
-     * How a file is to be read: as its content says, or, by the original's rules, as its data set is.
+     * Detects a file's layout from its name and content. Under the Steel-LLM compatibility rules, the data set's format
+     * determines the layout instead.
      *
-     * @param name decides on compression and archives
-     * @param format may be {@link RawFormat#AUTO}, then plain text is not told from lines
+     * @param name the file name, whose extension identifies compression and archives
+     * @param format may be {@link RawFormat#AUTO}, in which case plain text is reported as {@link #LINES}
      */
     public static Container of(String name, Path path, RawFormat format, Encoding encoding, ReadingRules rules)
             throws IOException {
@@ -101,7 +102,7 @@ public enum Container {
         return this == TABLE || this == ARROW || this == WORKBOOK;
     }
 
-    /** Whether a file may be cut into parts that are read on their own. */
+    /** Whether a file can be split into byte ranges that are read independently. */
     public boolean isDivisible(String name) {
         return this == TABLE || (this == LINES && !RawFile.isCompressed(name));
     }

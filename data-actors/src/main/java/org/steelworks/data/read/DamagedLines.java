@@ -8,19 +8,19 @@ import java.util.List;
 import org.steelworks.text.StrictUtf8;
 
 /**
- * A document without the few of its lines that are not UTF-8: a broken byte costs its line, and not a novel.
+ * A document with its invalid UTF-8 lines removed, so that one bad byte loses a line instead of the whole document.
  *
- * @param text without them
- * @param lines those that were cut out
+ * @param text the remaining text
+ * @param lines the removed lines
  */
 record DamagedLines(byte[] text, List<Line> lines) {
-    /** Where more of them are damaged the document is in another encoding, or no text. */
+    /** If more than one in this many lines is invalid, the document has another encoding or is not text. */
     private static final int ONE_OF = 10;
 
-    /** @param offset how many lines of the document stand before it */
+    /** @param offset the zero-based line index in the document */
     record Line(long offset, byte[] bytes) {}
 
-    /** The document as it is where all of it is UTF-8, or too much is not. */
+    /** Removes the invalid lines. Returns the document unchanged if there are none, or too many. */
     static DamagedLines of(byte[] document) {
         if (isUtf8(document)) {
             return new DamagedLines(document, List.of());

@@ -11,9 +11,9 @@ import org.steelworks.data.read.record.RawLine;
 import org.steelworks.data.read.record.RecordSource;
 
 /**
- * Plain text that is one document from its beginning to its end. What is longer than the limit becomes several, cut behind a
- * blank line, else behind a line, else behind a sentence, where one of them ends in the second half of what fits. Line ends
- * become line feeds. Not thread-safe.
+ * Reads a whole plain-text file as one document. A document above the size limit is split, preferably after a blank
+ * line, then after a line, then after a sentence. Such a boundary is only used if it lies in the second half of the
+ * chunk. Line breaks are normalized to LF. Not thread-safe.
  */
 final class DocumentSource implements RecordSource {
     private static final String SENTENCE_ENDS = "。！？!?";
@@ -38,8 +38,8 @@ final class DocumentSource implements RecordSource {
     private long documents;
 
     /**
-     * @param longest longest document, in bytes
-     * @param characters the same in characters
+     * @param longest the maximum document size in bytes
+     * @param characters the maximum document size in characters
      */
     DocumentSource(InputStream in, int longest, int characters) {
         this.in = new ByteCursor(in);
@@ -99,7 +99,7 @@ final class DocumentSource implements RecordSource {
         in.close();
     }
 
-    /** Takes bytes until the text ends or is as long as may be; false for the latter. */
+    /** Buffers bytes. Returns true at the end of the input, and false when the size limit is reached. */
     private boolean fill() throws IOException {
         while (true) {
             int b = peek();
@@ -133,7 +133,7 @@ final class DocumentSource implements RecordSource {
         borders.seen(text, size);
     }
 
-    /** Damage ends the text, and is told behind it. */
+    /** Treats corrupt input as the end of the text. The error is reported after the text. */
     private int peek() throws IOException {
         try {
             return in.peek();
@@ -166,7 +166,7 @@ final class DocumentSource implements RecordSource {
         return true;
     }
 
-    /** Where the text may be cut, by the number of bytes before the cut. */
+    /** The byte offsets of the latest boundaries at which the text can be split. */
     private static final class Borders {
         private int blankLine;
         private int line;
@@ -193,7 +193,7 @@ final class DocumentSource implements RecordSource {
             if (last == '!' || last == '?') {
                 return true;
             }
-            // All Chinese ends of a sentence have three bytes.
+            // All Chinese sentence-ending punctuation takes three bytes in UTF-8.
             return size > 2
                     && last < 0
                     && (text[size - 3] == (byte) 0xE3 || text[size - 3] == (byte) 0xEF)

@@ -16,26 +16,26 @@ import org.steelworks.data.read.record.ReadingRules;
 import org.steelworks.data.read.record.RecordParser;
 import org.steelworks.data.read.record.TextField;
 
-/** Which format a file has, by the keys of a record or by the columns of its table. */
+/** Detects a file's format from the keys of a record or the columns of a table. */
 public final class FormatDetection {
-    /** Readable records looked at before detection gives up. */
+    /** The number of readable records to inspect before detection gives up. */
     public static final int RECORDS = 50;
 
-    /** What a record of no format should have had, for messages. */
+    /** The expected keys, for error messages about records that match no format. */
     public static final String LOOKED_FOR =
             "\"text\", \"content\", \"messages\", \"conversations\", \"instruction\" and \"output\","
                     + " \"prompt\" and \"completion\" or \"question\" and \"answer\"";
 
     private FormatDetection() {}
 
-    /** The format whose keys a record has; empty when it has those of none, or cannot be read. */
+    /** Returns the format that matches the record's keys, or empty if none matches or the record is unreadable. */
     public static Optional<RawFormat> of(RawLine line, TextField field) {
         OrdinaryReader ordinary = new OrdinaryReader(field);
         RawParser parser = new RecordParser(
                 record -> {
                     RawFormat set = field.in(record).isPresent() ? null : setOf(record::has);
                     if (set == null) {
-                        // Throws where the record has no text.
+                        // Throws if the record has no text.
                         ordinary.read(record);
                     }
                     return new RawRecord.Skipped((set == null ? RawFormat.RECORDS : set).key());
@@ -71,7 +71,7 @@ public final class FormatDetection {
         return Optional.ofNullable(set != null ? set : ordinary ? RawFormat.RECORDS : null);
     }
 
-    /** The data set whose own keys these are, where no other records have them; null for none. */
+    /** Returns the known data set that these keys uniquely identify, or null. */
     private static RawFormat setOf(Predicate<String> has) {
         if (has.test("INSTRUCTION") && has.test("RESPONSE")) {
             return RawFormat.ZHIHU;

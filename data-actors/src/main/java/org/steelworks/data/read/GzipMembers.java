@@ -10,16 +10,16 @@ import java.util.zip.Inflater;
 import java.util.zip.ZipException;
 
 /**
- * The members of a gzip file (RFC 1952), one after the other. Unlike the library streams, it delivers every byte before
- * the damage, withholds a small member until its checksum is verified, and can continue at the next sound member. Not
- * thread-safe.
+ * Decompresses the members of a gzip file (RFC 1952) in sequence. Unlike the library streams, it delivers every byte
+ * before a corruption, withholds a small member until its checksum is verified, and can resume at the next intact
+ * member. Not thread-safe.
  */
 final class GzipMembers extends BlockStream {
     /** A member up to this size is verified before it is delivered. Log shippers and crawlers write smaller ones. */
     private static final int HELD_BYTES = 1 << 20;
 
     private static final int BLOCK = 1 << 16;
-    /** The search for a sound member may read this many bytes again, plus as many as the file has. */
+    /** The search for an intact member may reread this many bytes, plus the number of bytes read so far. */
     private static final long REREAD_BYTES = 16L << 20;
 
     private final InputStream in;
@@ -29,9 +29,9 @@ final class GzipMembers extends BlockStream {
     private byte[] input = new byte[BLOCK];
     private int position;
     private int limit;
-    /** The place in the file of the first byte of {@link #input}. */
+    /** The file offset of the first byte of {@link #input}. */
     private long offset;
-    /** The place in the file of the current member. */
+    /** The file offset of the current member. */
     private long memberAt;
 
     private long reread;
@@ -75,9 +75,9 @@ final class GzipMembers extends BlockStream {
     }
 
     /**
-     * After damage, moves to the next sound member. That is safe only if members end with whole lines.
+     * Moves to the next intact member after a corruption. This is safe only if members end with whole lines.
      *
-     * @return the place in the file where reading continues, or -1 if it cannot
+     * @return the file offset at which reading resumes, or -1 if it cannot resume
      */
     long resume() throws IOException {
         while (endsLine && seekMember()) {

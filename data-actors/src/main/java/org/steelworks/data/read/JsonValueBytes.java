@@ -2,7 +2,7 @@ package org.steelworks.data.read;
 
 import java.util.Arrays;
 
-/** The bytes of one JSON value as far as they may be kept, and where in it the next byte is. */
+/** Buffers one JSON value up to a size limit, and tracks its nesting depth and string state. */
 final class JsonValueBytes {
     private final int longest;
     private byte[] kept = new byte[1024];
@@ -16,7 +16,7 @@ final class JsonValueBytes {
         this.longest = longest;
     }
 
-    /** Whether the byte stands behind a value that is an element of an array. */
+    /** Whether the byte terminates this value as an array element. */
     boolean isEndedBy(int c) {
         return !inString && depth == 0 && (c == ',' || c == ']');
     }
@@ -42,7 +42,7 @@ final class JsonValueBytes {
         }
     }
 
-    /** Whether the last byte closed the bracket that the first one opened. */
+    /** Whether the last byte closed the outermost bracket. */
     boolean isClosed() {
         return length > 0 && depth == 0 && !inString && (last == '}' || last == ']');
     }

@@ -8,9 +8,11 @@ import org.steelworks.data.read.record.RawLine;
 import org.steelworks.data.read.record.RecordSource;
 
 /**
- * Lines of a stream within bounded memory. A line ends at LF, CR or CR LF; reading stops at the first record border (the
- * byte behind an LF) that is not before {@code stopAt}. A line that is too long is passed over to its end and reported;
- * damage of a compressed stream is reported, and ends the lines unless the stream resumes. Not thread-safe.
+ * Reads the lines of a stream in bounded memory. A line ends at LF, CR or CR LF. Reading stops at the first record
+ * boundary (the byte after an LF) at or after {@code stopAt}.
+ *
+ * <p>An oversized line is skipped and reported. Corruption in a compressed stream is reported, and ends the input
+ * unless the stream can resume. Not thread-safe.
  */
 public final class LineSource implements RecordSource {
     private final InputStream in;
@@ -29,10 +31,10 @@ public final class LineSource implements RecordSource {
     private long blank;
 
     /**
-     * @param offset position of the stream's first byte, which is at a record border
-     * @param stopAt position from which records belong to somebody else
-     * @param longest longest line read, in bytes
-     * @param reportBlank whether a blank line is a problem rather than passed over
+     * @param offset the file offset of the stream's first byte, which must be a record boundary
+     * @param stopAt the offset from which records belong to the next byte range
+     * @param longest the maximum line length, in bytes
+     * @param reportBlank whether to report blank lines as errors instead of skipping them
      */
     public LineSource(InputStream in, long offset, long stopAt, int longest, boolean reportBlank) {
         this.in = in;

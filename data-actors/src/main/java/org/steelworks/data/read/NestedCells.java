@@ -13,21 +13,21 @@ import org.steelworks.data.read.record.NullMembers;
 import org.steelworks.data.read.record.RowBytes;
 
 /**
- * A column whose cells are lists or structures, as Parquet keeps them: every innermost value in a column of its own, with how
- * deep it is there and at which depth it repeats. Not thread-safe.
+ * Reassembles a Parquet column of lists or structs. Parquet stores each primitive field as a separate column with
+ * definition and repetition levels. Not thread-safe.
  */
 final class NestedCells implements TableCells {
-    /** Finds the values of a path. */
+    /** Looks up the column chunk for a schema path. */
     interface Chunks {
         ColumnMetaData of(List<String> path) throws DamagedInput;
     }
 
     /**
-     * A part of a cell.
+     * A node in the column's schema tree.
      *
-     * @param defined depth of a value that is there
-     * @param repeated depth at which it repeats, its own where it does
-     * @param values null for what has parts
+     * @param defined the definition level at which the node is present
+     * @param repeated the repetition level of this node, or of its nearest repeated ancestor
+     * @param values the reader of a primitive node, or null for a group
      * @param omitsNulls see {@link NullMembers}
      */
     private record Part(
@@ -41,7 +41,7 @@ final class NestedCells implements TableCells {
             return element.getRepetition_type() == FieldRepetitionType.REPEATED;
         }
 
-        /** Whose elements are in a structure that only says that they repeat. */
+        /** Whether it is a list, whose only child is a repeated node with the elements. */
         boolean isList() {
             return element.getConverted_type() == ConvertedType.LIST
                     && parts.size() == 1
@@ -57,7 +57,7 @@ final class NestedCells implements TableCells {
                     && parts.get(0).parts().get(0).element().getConverted_type() == ConvertedType.UTF8;
         }
 
-        /** Its innermost value that comes first; its levels are those of all. */
+        /** The first primitive column under this node. Its levels represent the whole node. */
         TableColumn first() {
             return values != null ? values : parts.get(0).first();
         }
@@ -72,7 +72,7 @@ final class NestedCells implements TableCells {
     private final Part whole;
     private int next;
 
-    /** Reads the first pages. Damage leaves as a {@link DamagedInput} or as any runtime exception. */
+    /** Reads the first pages. Corrupt data causes a {@link DamagedInput} or any runtime exception. */
     NestedCells(FileChannel file, TableFooter.Column column, Chunks chunks, String writer, int longestPage)
             throws IOException {
         this.file = file;
@@ -143,7 +143,7 @@ final class NestedCells implements TableCells {
         }
     }
 
-    /** Elements are the parts of a structure that repeats, or, as older writers have it, that structure. */
+    /** Writes a list. The repeated node normally wraps the element, but older writers make it the element itself. */
     private void elements(Part repeating, RowBytes row) {
         boolean wrapped =
                 repeating.parts().size() == 1 && !repeating.element().getName().equals("array");
@@ -202,7 +202,7 @@ final class NestedCells implements TableCells {
         write(repeating.parts().get(1), row);
     }
 
-    /** What is not there has one place in each column all the same. */
+    /** Skips a missing value, which still occupies one entry in each primitive column. */
     private static void skip(Part part) {
         if (part.values() != null) {
             part.values().skip();

@@ -30,25 +30,25 @@ import org.steelworks.text.encoding.Encoding;
 import org.steelworks.text.encoding.Transcoded;
 
 /**
- * The records of a file that is open.
+ * An open file and its records.
  *
- * @param records closes the file
+ * @param records the record source. Closing it closes the file
  * @param bytesRead bytes read from disk so far
  */
 public record OpenRecords(RecordSource records, LongSupplier bytesRead) {
     /**
-     * Opens a file. By the original's rules an array or a table is read to its end first, since the original gets no
-     * record of one that is at fault anywhere.
+     * Opens a file. Under the compatibility rules, a JSON array or Parquet table is first validated in full, because
+     * Steel-LLM reads no records from such a file if any part is malformed.
      *
-     * @param name decides on the compression
-     * @param columns that are read where the file is a table
+     * @param name the file name, whose extension selects the compression
+     * @param columns the columns to read if the file is a table
      */
     public static OpenRecords open(Path path, String name, Container container, List<String> columns, Reading reading)
             throws IOException {
         return open(path, name, container, columns, TableLayout.ofTexts(columns), reading);
     }
 
-    /** The same with another layout of CSV files and workbooks. */
+    /** Opens a file with a custom layout for CSV files and workbooks. */
     public static OpenRecords open(
             Path path, String name, Container container, List<String> columns, TableLayout layout, Reading reading)
             throws IOException {
@@ -114,7 +114,7 @@ public record OpenRecords(RecordSource records, LongSupplier bytesRead) {
         }
     }
 
-    /** What is wrong with a file as a whole is told in the part where it begins. */
+    /** Reports an error that affects the whole file. Only the file's first byte range reports it. */
     private static OpenRecords unreadable(String problem, Reading reading) {
         return new OpenRecords(new UnreadableSource(problem, reading.start() == 0), () -> 0);
     }
@@ -127,7 +127,7 @@ public record OpenRecords(RecordSource records, LongSupplier bytesRead) {
         try {
             InputStream content = content(name, packed, container, reading);
             long skipped = fromStart ? 0 : RawFile.skipToBorder(content, reading.bytes() + 1) - 1;
-            // Positions in a compressed file say nothing of positions in its content.
+            // Offsets in a compressed file do not correspond to offsets in its content.
             long stopAt = divisible ? reading.end() : Long.MAX_VALUE;
             long offset = reading.start() + skipped;
             int longest = reading.longest();

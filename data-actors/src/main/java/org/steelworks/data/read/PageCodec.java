@@ -10,11 +10,11 @@ import org.apache.parquet.format.CompressionCodec;
 import org.steelworks.data.read.record.DamagedInput;
 import org.xerial.snappy.Snappy;
 
-/** Unpacks the pages of a Parquet file, to a length that is known before. */
+/** Decompresses Parquet pages, whose uncompressed length is known in advance. */
 final class PageCodec {
     private PageCodec() {}
 
-    /** @throws DamagedInput when the bytes do not unpack to that length, or the codec is not one of ours */
+    /** @throws DamagedInput if the bytes do not decompress to {@code length}, or the codec is unsupported */
     static byte[] unpack(CompressionCodec codec, byte[] packed, int length) throws DamagedInput {
         if (codec == CompressionCodec.UNCOMPRESSED) {
             return sized(packed, length, packed.length);

@@ -14,8 +14,8 @@ final class ParagraphSource implements RecordSource {
     private long documents;
 
     /**
-     * @param lines with the blank ones passed over: a gap in the numbers is where they were
-     * @param longest longest document read, in bytes
+     * @param lines a source that skips blank lines, so that a gap in line numbers separates documents
+     * @param longest the maximum document size, in bytes
      */
     ParagraphSource(LineSource lines, int longest) {
         this.lines = lines;
@@ -56,7 +56,7 @@ final class ParagraphSource implements RecordSource {
         lines.close();
     }
 
-    /** The lines of one document, kept as long as they are not too many. */
+    /** Buffers the lines of one document up to the size limit. */
     private final class Paragraph {
         private final ByteArrayOutputStream text = new ByteArrayOutputStream(1024);
         private final long number;

@@ -17,18 +17,18 @@ import org.steelworks.data.read.record.DamagedInput;
 import org.steelworks.data.read.record.ExpansionLimit;
 import org.tukaani.xz.XZInputStream;
 
-/** Opens raw files, plain or compressed, from a record border on. */
+/** Opens plain or compressed raw files, and seeks to record boundaries. */
 public final class RawFile {
     private static final int BUFFER_BYTES = 1 << 16;
     private static final Pattern PACKED = Pattern.compile("(?i)\\.(gz|tgz|zst|bz2|xz|zip)$");
-    /** A window of 2 GiB, the largest that zstd has; xz may take as much. */
+    /** A 2 GiB window, the maximum in zstd. The memory limit for xz is the same. */
     private static final int WINDOW_LOG = 31;
 
     private static final int XZ_KIB = 2 << 20;
 
     private RawFile() {}
 
-    /** Whether the file has to be read from its beginning. */
+    /** Whether the file is compressed, and so must be read from its beginning. */
     public static boolean isCompressed(String name) {
         return PACKED.matcher(name).find();
     }
@@ -65,7 +65,7 @@ public final class RawFile {
         }
     }
 
-    /** The file's bytes as they lie on disk, from {@code start} on. */
+    /** Opens the file at offset {@code start}, without decompression. */
     public static Counted open(Path path, long start) throws IOException {
         FileChannel channel = FileChannel.open(path, StandardOpenOption.READ);
         try {
@@ -78,20 +78,27 @@ public final class RawFile {
     }
 
     /**
-     * The unpacked bytes. Damage and an unreasonable size after unpacking surface while reading, as faults of the content.
+     * Returns the decompressed stream. Reading it throws {@link DamagedInput} if the data is corrupt or expands too
+     * much.
      *
-     * @param name decides on the compression
+     * @param name the file name, whose extension selects the compression
      */
     public static InputStream unpacked(String name, Counted packed) {
         return isCompressed(name) ? new Unpacked(name, packed, false) : packed;
     }
 
-    /** The same for a reader of lines, which can continue after a damaged gzip member: see {@link DamagedInput#resumes}. */
+    /**
+     * Returns a decompressed stream that can resume after a corrupt gzip member, for line readers. See
+     * {@link DamagedInput#resumes}.
+     */
     static InputStream resuming(String name, Counted packed) {
         return isCompressed(name) ? new Unpacked(name, packed, true) : packed;
     }
 
-    /** The unpacked bytes up to any damage, for detecting the format. Reading the records reports the damage. */
+    /**
+     * Returns the decompressed bytes up to any corruption, for format detection. The corruption is reported later, when
+     * the records are read.
+     */
     public static InputStream beforeDamage(String name, Path path) throws IOException {
         InputStream in = unpacked(name, open(path, 0));
         return new BlockStream() {
@@ -112,10 +119,10 @@ public final class RawFile {
     }
 
     /**
-     * Passes over the record that {@code in} stands in the middle of.
+     * Skips the rest of the current record.
      *
-     * @param most bytes to look for its end
-     * @return bytes passed over; the next byte is at a record border unless {@code most} were passed over
+     * @param most the maximum number of bytes to search for its end
+     * @return the number of bytes skipped. Unless it is {@code most}, the stream is at a record boundary
      */
     public static long skipToBorder(InputStream in, long most) throws IOException {
         long skipped = 0;
@@ -167,7 +174,7 @@ public final class RawFile {
         private final boolean resumes;
         private InputStream in;
         private long count;
-        /** Told at every further attempt: whoever looked ahead does not hide it from whoever reads. */
+        /** Rethrown by every later read, so that a lookahead cannot hide the error from the real reader. */
         private DamagedInput damage;
 
         Unpacked(String name, Counted packed, boolean resumes) {
@@ -211,7 +218,7 @@ public final class RawFile {
             }
         }
 
-        /** All members of a packed file, one behind the other. */
+        /** Opens a decompressor that concatenates all members of the file. */
         private InputStream opened() throws IOException {
             String small = name.toLowerCase(Locale.ROOT);
             if (small.endsWith(".zst")) {

@@ -28,7 +28,7 @@ final class TableColumn implements TableCells {
     private final ColumnPages pages;
     private final ColumnReader values;
 
-    /** A column of single values. */
+    /** Opens a flat column, which has one primitive value per row. */
     TableColumn(FileChannel file, TableFooter.Column column, ColumnMetaData chunk, String writer, int longestPage)
             throws IOException {
         this(
@@ -43,10 +43,11 @@ final class TableColumn implements TableCells {
     }
 
     /**
-     * Reads the first page. Damage leaves as a {@link org.steelworks.data.read.record.DamagedInput} or as any runtime exception.
+     * Reads the first page. Corrupt data causes a {@link org.steelworks.data.read.record.DamagedInput} or any runtime
+     * exception.
      *
-     * @param repeated greatest depth at which values repeat
-     * @param present depth of a value that is there
+     * @param repeated the maximum repetition level
+     * @param present the definition level of a non-null value
      */
     TableColumn(
             FileChannel file,
@@ -79,7 +80,7 @@ final class TableColumn implements TableCells {
         writeValue(row);
     }
 
-    /** Adds the value without a name, and goes to the next one. */
+    /** Writes the current value without a key, and advances. */
     void writeValue(RowBytes row) {
         if (values.getCurrentDefinitionLevel() < present) {
             row.literal("null");
@@ -94,7 +95,7 @@ final class TableColumn implements TableCells {
                 }
                 case INT32 -> row.literal(Integer.toString(values.getInteger()));
                 case INT64 -> row.literal(Long.toString(values.getLong()));
-                // Float.toString and Double.toString print other digits since Java 19
+                // The output of Float.toString and Double.toString changed in Java 19.
                 case FLOAT -> row.literal(NumberOutput.toString(values.getFloat(), true));
                 case DOUBLE -> row.literal(NumberOutput.toString(values.getDouble(), true));
                 case BOOLEAN -> row.literal(Boolean.toString(values.getBoolean()));
@@ -104,17 +105,17 @@ final class TableColumn implements TableCells {
         values.consume();
     }
 
-    /** How deep the current value, or what is in place of it, lies. */
+    /** The definition level of the current value or null entry. */
     int depth() {
         return values.getCurrentDefinitionLevel();
     }
 
-    /** At which depth the current value goes on with what the last one was in; 0 for another row. */
+    /** The repetition level of the current value. Level 0 starts a new row. */
     int repetition() {
         return values.getCurrentRepetitionLevel();
     }
 
-    /** Goes on where there is no value. */
+    /** Skips a null entry. */
     void skip() {
         values.consume();
     }
@@ -137,7 +138,7 @@ final class TableColumn implements TableCells {
         };
     }
 
-    /** Some early writers had faults that a reader must know of; an unknown writer is taken for a sound one. */
+    /** The reader works around bugs of some early Parquet writers. An unknown writer is assumed to be correct. */
     private static VersionParser.ParsedVersion version(String writer) {
         try {
             return writer == null ? null : VersionParser.parse(writer);

@@ -17,23 +17,23 @@ import org.apache.parquet.format.SchemaElement;
 import org.steelworks.data.read.record.DamagedInput;
 
 /**
- * What the end of a Parquet file says of it.
+ * The metadata in the footer of a Parquet file.
  *
- * @param columns of the top level, in order
+ * @param columns the top-level columns, in order
  */
 record TableFooter(FileMetaData metadata, List<Column> columns) {
     private static final int LONGEST = 64 << 20;
 
-    /** Levels of a column's type, which is read recursively. A list takes two. */
+    /** The nesting limit of a column's type, which is read recursively. A list takes two levels. */
     private static final int MAX_DEPTH = 200;
-    /** Length of the footer, then the mark. */
+    /** The size of the file's trailer: the footer length and the magic bytes. */
     private static final int TAIL = 8;
 
     /**
-     * A column.
+     * A top-level column.
      *
-     * @param isFlat whether it holds one value a row and no list or structure
-     * @param tree its type, with those of its parts behind it
+     * @param isFlat whether it holds one primitive value per row
+     * @param tree its schema subtree, in preorder
      */
     record Column(String name, boolean isFlat, List<SchemaElement> tree) {
         SchemaElement element() {
@@ -41,7 +41,7 @@ record TableFooter(FileMetaData metadata, List<Column> columns) {
         }
     }
 
-    /** Names of the columns of the top level. */
+    /** The names of the top-level columns. */
     List<String> names() {
         return columns.stream().map(Column::name).toList();
     }
@@ -52,7 +52,7 @@ record TableFooter(FileMetaData metadata, List<Column> columns) {
         }
     }
 
-    /** @throws DamagedInput when the file is no whole Parquet file */
+    /** @throws DamagedInput if the file is not a complete Parquet file */
     static TableFooter read(FileChannel file) throws IOException {
         long length = file.size();
         if (length < Container.TABLE_MARK.length + TAIL) {
@@ -80,7 +80,7 @@ record TableFooter(FileMetaData metadata, List<Column> columns) {
             FileMetaData metadata = TableMetadata.read(new ByteArrayInputStream(footer), new FileMetaData());
             return new TableFooter(metadata, columns(metadata.getSchema()));
         } catch (IOException | RuntimeException e) {
-            // The bytes are in memory: whatever the parser throws is a fault of the content.
+            // The bytes are in memory, so any exception means corrupt content.
             throw new DamagedInput("the Parquet file's footer is damaged (" + e.getMessage() + ")");
         }
     }
@@ -99,7 +99,7 @@ record TableFooter(FileMetaData metadata, List<Column> columns) {
         return columns;
     }
 
-    /** Place of the element behind the tree that begins at {@code at}: the schema is the tree, parents first. */
+    /** Returns the index after the subtree that starts at {@code at}. The schema lists the tree in preorder. */
     private static int behind(List<SchemaElement> schema, int at, int depth) {
         if (depth > MAX_DEPTH) {
             throw new IllegalArgumentException("a column has more than " + MAX_DEPTH + " levels");
@@ -111,7 +111,7 @@ record TableFooter(FileMetaData metadata, List<Column> columns) {
         return next;
     }
 
-    /** @throws DamagedInput when the file ends before */
+    /** @throws DamagedInput if the range extends past the end of the file */
     static byte[] bytes(FileChannel file, long from, int length) throws IOException {
         byte[] bytes = new byte[length];
         ByteBuffer into = ByteBuffer.wrap(bytes);

@@ -19,14 +19,15 @@ import org.steelworks.data.read.record.RecordSource;
 import org.steelworks.data.read.record.RowBytes;
 
 /**
- * The rows of a Parquet file as JSON objects. A row group belongs to the part of the file where it begins. Damage in a row
- * group costs its rows from there on; the next group is read. In memory is one page of each column.
+ * Reads the rows of a Parquet file as JSON objects. A row group belongs to the byte range in which it starts. After a
+ * corruption, the rest of the row group is lost and reading resumes at the next group. Only one page per column is held
+ * in memory.
  */
 final class TableSource implements RecordSource {
-    /** A page may hold several of the longest records. */
+    /** The page size limit, as a multiple of the record size limit. */
     private static final int PAGE_RECORDS = 4;
 
-    /** Rows that a group cannot have: a file that says so is damaged, and counting them would go wrong. */
+    /** A row group that declares more rows is corrupt, and could overflow the row counter. */
     private static final long ROWS_BEYOND_REASON = 1L << 40;
 
     private final FileChannel file;
@@ -57,10 +58,10 @@ final class TableSource implements RecordSource {
     }
 
     /**
-     * Opens the part of a table.
+     * Opens a byte range of a table.
      *
-     * @param wanted columns to read as far as the table has them; all where none is named
-     * @throws DamagedInput when no row can be read
+     * @param wanted the columns to read if present, or empty for all columns
+     * @throws DamagedInput if no row can be read
      */
     static TableSource open(Path path, List<String> wanted, Reading reading) throws IOException {
         FileChannel file = FileChannel.open(path, StandardOpenOption.READ);
@@ -123,13 +124,13 @@ final class TableSource implements RecordSource {
             }
             throw e.getCause();
         } catch (RuntimeException e) {
-            // Decoders have as many ways to fail at damaged bytes as they have lines.
+            // The decoders throw many kinds of exceptions on corrupt bytes.
             return lost("the row group is damaged");
         }
         return finished();
     }
 
-    /** Whether anything so far was damaged; a row that is too long is not. */
+    /** Whether any corruption has been found so far. An oversized row does not count. */
     boolean isDamaged() {
         return damaged;
     }

@@ -3,12 +3,12 @@ package org.steelworks.data.read;
 import org.steelworks.data.read.record.RawLine;
 import org.steelworks.data.read.record.RecordSource;
 
-/** A file of which nothing can be read, as one record that says why. */
+/** Represents an unreadable file as a single error record. */
 final class UnreadableSource implements RecordSource {
     private final String problem;
     private boolean told;
 
-    /** @param tells whether the record is here and not in another part of the file */
+    /** @param tells whether to emit the record. False if another byte range of the file reports the error */
     UnreadableSource(String problem, boolean tells) {
         this.problem = problem;
         this.told = !tells;

@@ -7,8 +7,8 @@ import org.steelworks.data.read.record.RawLine;
 import org.steelworks.data.read.record.RecordSource;
 
 /**
- * JSON values one behind the other, each on as many lines as it likes. Strings and brackets alone say where one ends.
- * Not thread-safe.
+ * Reads concatenated JSON values, each of which may span several lines. Value boundaries are found from quotes and
+ * brackets alone. Not thread-safe.
  */
 final class ValueSource implements RecordSource {
     private static final int END = ByteCursor.END;
@@ -19,7 +19,7 @@ final class ValueSource implements RecordSource {
     private long values;
     private boolean ended;
 
-    /** @param longest longest value read, in bytes */
+    /** @param longest the maximum size of a value, in bytes */
     ValueSource(InputStream in, int longest) {
         this.in = new ByteCursor(in);
         this.longest = longest;
@@ -33,7 +33,7 @@ final class ValueSource implements RecordSource {
         JsonValueBytes value = new JsonValueBytes(longest);
         try {
             int c = read();
-            // Blanks, commas and a byte order mark stand between values.
+            // Skip whitespace, commas and byte order marks between values.
             while (c != END && (c <= ' ' || c == ',' || c == 0xEF || c == 0xBB || c == 0xBF)) {
                 c = read();
             }

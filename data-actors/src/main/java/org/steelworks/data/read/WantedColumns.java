@@ -7,7 +7,7 @@ import org.steelworks.text.chat.PlainKeys;
 /**
  * The columns to read from a Parquet or Arrow file.
  *
- * @param names all columns if empty. A name in plain spelling matches any spelling
+ * @param names the column names, or empty for all. A name normalized by {@link PlainKeys} matches all its spellings
  */
 record WantedColumns(List<String> names) {
     boolean has(String column) {

@@ -42,7 +42,7 @@ final class WarcSource implements RecordSource {
     private boolean ended;
     private String url = "";
 
-    /** The stream as jwarc reads it. It remembers a failure, to tell it from a fault of the record. */
+    /** Adapts the stream for jwarc. It records I/O failures, to distinguish them from malformed records. */
     private final class Input implements ReadableByteChannel {
         private IOException failure;
         /** Whether a read by jwarc did not return, which leaves stale bytes in the buffer. */
@@ -177,7 +177,7 @@ final class WarcSource implements RecordSource {
         }
     }
 
-    /** The body without its transfer and content encodings, up to one byte more than the longest record. */
+    /** Removes the body's transfer and content encodings. Reads at most one byte more than the record size limit. */
     private byte[] decoded(HttpResponse response) throws IOException {
         // The size is negative for a chunked body.
         long size = response.body().size();
@@ -222,7 +222,7 @@ final class WarcSource implements RecordSource {
         return problem("the record has more than " + longest + " bytes; extract and split it", false);
     }
 
-    /** The URL takes the place of the record's first bytes. */
+    /** Creates an error record with the URL as its excerpt. */
     private RawLine problem(String problem, boolean last) {
         byte[] excerpt =
                 url.substring(0, Math.min(url.length(), URL_CHARACTERS)).getBytes(StandardCharsets.UTF_8);

@@ -7,7 +7,7 @@ import org.apache.commons.compress.archivers.zip.ZipArchiveEntry;
 import org.apache.commons.compress.archivers.zip.ZipArchiveInputStream;
 import org.steelworks.data.read.record.DamagedInput;
 
-/** The one file that a zip archive holds. Folders, and what file managers add, do not count; a second file is told. */
+/** Reads the single file in a zip archive. Directories and macOS metadata are ignored. A second file is an error. */
 final class ZippedFile extends BlockStream {
     private final ZipArchiveInputStream zip;
     private String name;
@@ -35,7 +35,7 @@ final class ZippedFile extends BlockStream {
         return read;
     }
 
-    /** The name of the next file, null behind the last. */
+    /** Advances to the next file and returns its name, or null at the end. */
     private String next() throws IOException {
         for (ZipArchiveEntry entry = zip.getNextEntry(); entry != null; entry = zip.getNextEntry()) {
             String entryName = entry.getName();

@@ -1,2 +1,2 @@
-/** Raw files to texts: lines of bounded length, formats of the data sets, and what is wrong with a record. */
+/** Reads raw files as records of bounded size, detects their format, and reports malformed records. */
 package org.steelworks.data.read;

@@ -14,9 +14,9 @@ import org.steelworks.data.order.SampleOrder;
 import org.steelworks.data.plan.SampleRange;
 import org.steelworks.data.shard.format.InvalidShard;
 
-/** Gives the token ids of a run's samples. Safe for any thread as far as its buffers are not shared. */
+/** Reads the token IDs of a run's samples. Thread-safe if callers do not share output arrays. */
 public final class BlockSource {
-    /** Limit of samples whose numbers are more than ids. */
+    /** Disables the ID range check, for samples that hold more than plain token IDs. */
     public static final int ANY_NUMBER = Integer.MAX_VALUE;
 
     private final BlockTable table;
@@ -28,9 +28,9 @@ public final class BlockSource {
     /**
      * Connects a ledger with the files that hold its shards.
      *
-     * @param order of the same ledger
-     * @param idLimit token ids must be below it: rows of the model's embedding; or {@link #ANY_NUMBER}
-     * @throws InvalidShard when a shard of the ledger is not in its set
+     * @param order the sample order for the same ledger
+     * @param idLimit the number of embedding rows, which token IDs must stay below, or {@link #ANY_NUMBER}
+     * @throws InvalidShard if a shard of the ledger is missing from its set
      */
     public BlockSource(ShardMixture files, DataLedger ledger, SampleOrder order, int idLimit) throws InvalidShard {
         if (files.sets().size() != ledger.sets().size()) {
@@ -51,12 +51,12 @@ public final class BlockSource {
         this.blockLength = shards.get(0).shard().blockLength();
     }
 
-    /** Tokens of a sample. */
+    /** The number of tokens per sample. */
     public int blockLength() {
         return blockLength;
     }
 
-    /** Where sample {@code sample} of the run lies. */
+    /** Returns the location of a sample. */
     public BlockAddress address(long sample) {
         return table.locate(order.blockOf(sample));
     }
@@ -70,7 +70,7 @@ public final class BlockSource {
         System.arraycopy(read(List.of(address(sample))), 0, into, offset, blockLength);
     }
 
-    /** Where consecutive samples lie. */
+    /** Returns the locations of consecutive samples. */
     public List<BlockAddress> addresses(SampleRange samples) {
         return LongStream.range(samples.first(), samples.end())
                 .mapToObj(this::address)

@@ -67,7 +67,7 @@ public final class DigestCache {
         return log;
     }
 
-    /** What is known about one file in its present state. One thread at a time. */
+    /** The cached values of one file in its current state. Not thread-safe. */
     final class Entry {
         private final Path file;
         private final FileStamp stamp;

@@ -13,7 +13,7 @@ import org.steelworks.core.digest.Sha256;
 
 /** Digests of whole files, as lower-case hex. */
 public final class FileDigest {
-    /** From this size on the original's identity covers the two ends of a file only. */
+    /** For files of at least this size, Steel-LLM hashes only the two ends. */
     private static final long ORIGINAL_WHOLE = 50_000_000;
 
     private static final long ORIGINAL_END = 25_000_000;
@@ -32,7 +32,10 @@ public final class FileDigest {
         }
     }
 
-    /** By what the original loader orders files: MD5 of the file, of its first and last 25 MB where it has 50 MB. */
+    /**
+     * Returns the key by which Steel-LLM's loader sorts files: the MD5 of the file, or of its first and last 25 MB if
+     * it has 50 MB or more.
+     */
     static String originalIdentity(Path file) throws IOException {
         long bytes = Files.size(file);
         MessageDigest digest = md5();

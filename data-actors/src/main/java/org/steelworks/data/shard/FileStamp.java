@@ -10,9 +10,9 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
 /**
- * What the file system says about a file's state. The device is left out, because its number can change with a reboot.
+ * File metadata for detecting changes. It omits the device number, which can change on reboot.
  *
- * @param changedNs the inode's change time, which a program cannot set back
+ * @param changedNs the inode's ctime, which a program cannot set back
  */
 record FileStamp(long bytes, long modifiedNs, long changedNs, long inode) {
     /** Linux takes file times from a clock that ticks at least every 10 ms. */

@@ -7,7 +7,7 @@ import org.slf4j.LoggerFactory;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
 
-/** How far the hashing of new or changed shards has come. Thread-safe. */
+/** The progress of hashing new or changed shards. Thread-safe. */
 public final class HashProgress {
     private static final Logger LOG = LoggerFactory.getLogger(HashProgress.class);
     private static final long LOG_EVERY_NS = 30_000_000_000L;
@@ -40,7 +40,7 @@ public final class HashProgress {
         return cancelled;
     }
 
-    /** How far the download before the hashing is; empty if there is none. */
+    /** The progress of the download that precedes hashing, or empty if there is none. */
     public synchronized Reason download() {
         return download;
     }

@@ -6,23 +6,23 @@ import java.util.List;
 import org.steelworks.data.growth.ListedShard;
 
 /**
- * Decides whether the shards of a run can be told from one node to another: all of them are listed in one message, which has
- * 16 MiB at most. That is enough for 100,000 shards with names of a hundred bytes.
+ * Checks that a run's list of shards fits in one cluster message of 16 MiB. That allows 100,000 shards with 100-byte
+ * names.
  */
 public final class ListingRule {
-    /** Leaves a mebibyte for what else the message says. */
+    /** Leaves 1 MiB for the rest of the message. */
     static final long MOST_BYTES = 15L << 20;
 
-    /** A shard's hash and blocks, and the lengths and classes around them. */
+    /** The serialized size of a shard's hash and block count, including length and class tags. */
     static final int SHARD_BYTES = 48;
 
-    /** Sentences that name a shard each. */
+    /** The maximum number of per-shard messages in a list. */
     static final int MOST_SENTENCES = 20;
 
     private ListingRule() {}
 
     /**
-     * Why these sets are too long to be told, with what to do; empty where they are not.
+     * Returns an error message with a remedy if the listing is too large, or an empty string if it fits.
      *
      * @param sets the shards of each set
      */
@@ -42,7 +42,7 @@ public final class ListingRule {
                         + ": pack the text into fewer shards, with a larger --blocks-per-shard";
     }
 
-    /** The first of many sentences, and how many more there are. */
+    /** Truncates a long list of messages, and appends the number omitted. */
     public static List<String> shortened(List<String> sentences) {
         if (sentences.size() <= MOST_SENTENCES) {
             return sentences;

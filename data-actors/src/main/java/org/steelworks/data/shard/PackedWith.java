@@ -7,16 +7,16 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What the index of a folder says of how its shards were packed.
+ * The packing settings recorded in a folder's index.
  *
- * @param folder where it lies, for messages
- * @param blockLength tokens of a block
- * @param vocabularySize ids of the tokenizer
- * @param tokenizerDigest of that tokenizer
+ * @param folder the folder's path, for messages
+ * @param blockLength the number of tokens per block
+ * @param vocabularySize the tokenizer's vocabulary size
+ * @param tokenizerDigest the tokenizer's digest
  */
 public record PackedWith(String folder, int blockLength, int vocabularySize, String tokenizerDigest) {
 
-    /** Of those of the paths that have an index, in order: folders, or files beside which one lies. */
+    /** Reads the index in each folder or next to each file, in order. Paths without an index are skipped. */
     public static List<PackedWith> of(List<Path> paths) throws IOException {
         List<PackedWith> found = new ArrayList<>();
         for (Path path : paths) {

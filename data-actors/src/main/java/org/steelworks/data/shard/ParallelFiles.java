@@ -22,7 +22,10 @@ final class ParallelFiles {
 
     private ParallelFiles() {}
 
-    /** The results in order. Of several failures, it throws that of the first file, and cancels the remaining work. */
+    /**
+     * Returns the results in order. On failure, throws the exception with the lowest index and cancels the remaining
+     * work.
+     */
     static <T> List<T> map(int count, Work<T> work) throws IOException {
         if (count == 1) {
             return List.of(work.on(0));

@@ -9,12 +9,12 @@ import org.steelworks.data.shard.format.TokenType;
 import org.steelworks.text.tokens.Tokenizer;
 
 /**
- * A folder of shards whose blocks are rows of marked tokens, each written as it is given. It is published whole by {@link #publish},
- * or not at all. Not thread-safe.
+ * Writes fine-tuning rows to a folder of shards, one row per block. The folder is either published completely by
+ * {@link #publish} or not at all. Not thread-safe.
  */
 public final class RowFolder implements AutoCloseable {
     private static final String PREFIX = "rows";
-    /** Numbers of a shard: 256 MiB. */
+    /** The number of ints per shard (256 MiB). */
     private static final long SHARD = 1L << 26;
 
     private final ShardFolder folder;
@@ -27,10 +27,8 @@ public final class RowFolder implements AutoCloseable {
     private long open;
 
     /**
-     * Begins a folder.
-     *
-     * @param tokenizer folder of the tokenizer that made the ids; its files are kept with the rows
-     * @param padding fills up what is left of a shard
+     * @param tokenizer the tokenizer's folder, whose files are copied next to the rows
+     * @param padding the value that fills the rest of the last shard
      */
     public RowFolder(Path out, Path tokenizer, int rowLength, int padding) throws IOException {
         this.folder = ShardFolder.begin(out, tokenizer);
@@ -45,9 +43,9 @@ public final class RowFolder implements AutoCloseable {
     }
 
     /**
-     * Adds a row of the folder's length.
+     * Adds a row, which must have the folder's row length.
      *
-     * @param examples the records that it was made of
+     * @param examples the input records in the row
      */
     public void add(int[] row, List<SourceFile.Source> examples) throws IOException {
         if (row.length != rowLength) {
@@ -79,7 +77,7 @@ public final class RowFolder implements AutoCloseable {
         return rows;
     }
 
-    /** Makes the folder a set of shards; there must be a row. */
+    /** Completes the shard set. At least one row must have been added. */
     public void publish(Tokenizer tokenizer) throws IOException {
         try {
             if (open > 0) {
@@ -101,7 +99,7 @@ public final class RowFolder implements AutoCloseable {
         folder.cleanUp();
     }
 
-    /** Forgets rows that were not published. */
+    /** Discards unpublished rows. */
     @Override
     public void close() throws IOException {
         try (sources) {

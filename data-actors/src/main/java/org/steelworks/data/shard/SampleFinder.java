@@ -49,10 +49,10 @@ public final class SampleFinder implements AutoCloseable {
     }
 
     /**
-     * A sample and where it is.
+     * A sample and its location.
      *
-     * @param block its position in the shard, from 0
-     * @param sources the records that it was made of; empty where the shard does not say
+     * @param block the 0-based block index in the shard
+     * @param sources the input records in the sample, or empty if the shard has no source file
      */
     @SuppressWarnings("ArrayRecordComponent")
     public record Found(long number, Path shard, long block, int[] numbers, List<SourceFile.Source> sources) {}
@@ -89,7 +89,7 @@ public final class SampleFinder implements AutoCloseable {
                 .toList();
     }
 
-    /** @throws InvalidShard where its shard is gone or was changed */
+    /** @throws InvalidShard if the sample's shard is missing or has changed */
     public Found find(long sample) throws IOException {
         long block = order.blockOf(sample);
         BlockAddress address = table.locate(block);
@@ -102,7 +102,7 @@ public final class SampleFinder implements AutoCloseable {
                 SourceFile.sources(shard, address.block()));
     }
 
-    /** The numbers of a block; empty where the run has no such block. Blocks are numbered in the order of packing. */
+    /** Returns a block's content, or empty if the run has no such block. Blocks are numbered in packing order. */
     public Optional<int[]> read(long block) throws IOException {
         if (block < 0 || block >= table.blocks()) {
             return Optional.empty();

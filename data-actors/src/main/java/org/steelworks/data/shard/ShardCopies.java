@@ -10,16 +10,19 @@ import org.steelworks.core.s3.S3Cache;
 import org.steelworks.core.s3.S3Url;
 import org.steelworks.data.shard.format.InvalidShard;
 
-/** Where a node has its copies of folders that recipes name; what has none is looked for under its own path. Without a {@code remote}, nothing is downloaded. */
+/**
+ * Maps the folders in recipes to this node's local copies. Paths without a copy are used unchanged. If {@code remote}
+ * is null, nothing is downloaded.
+ */
 public record ShardCopies(List<Copy> copies, Remote remote) {
     /** No copies: all paths are shared ones. */
     public static final ShardCopies NONE = new ShardCopies(List.of());
 
     /**
-     * A folder and its copy.
+     * A folder and its local copy.
      *
-     * @param of as recipes name it
-     * @param at where it lies on this node
+     * @param of the path used in recipes
+     * @param at the path on this node
      */
     public record Copy(Path of, Path at) {
         public Copy {
@@ -32,7 +35,7 @@ public record ShardCopies(List<Copy> copies, Remote remote) {
         }
     }
 
-    /** Keeps the node's copies of shards in S3. */
+    /** Maintains the node's local copies of shards that are stored in S3. */
     public interface Remote {
         /** Whether the copies are as complete as they were after their last download. Uses no network. */
         boolean areComplete(List<S3Url> urls) throws IOException;
@@ -56,8 +59,9 @@ public record ShardCopies(List<Copy> copies, Remote remote) {
     /**
      * Opens shards after downloading those that are in S3.
      *
-     * @param paths as a recipe names them
-     * @param known whether {@code opening} knows their digests. S3 is then asked only if the copies do not have them
+     * @param paths the paths in the recipe
+     * @param known whether {@code opening} checks expected digests. If so, S3 is contacted only if the local copies do
+     *     not match.
      */
     public <T> T fetchAndOpen(List<String> paths, boolean known, HashProgress progress, Futures.Blocking<T> opening)
             throws IOException {
@@ -77,7 +81,7 @@ public record ShardCopies(List<Copy> copies, Remote remote) {
         return opening.get();
     }
 
-    /** Where a file or folder lies on this node: in the copy of the closest folder around it. */
+    /** Resolves a path on this node, using the copy of its closest enclosing folder. */
     public Path here(Path path) {
         Optional<S3Url> url = S3Url.givenAs(path);
         if (url.isPresent()) {

@@ -3,11 +3,11 @@ package org.steelworks.data.shard;
 import java.nio.file.Path;
 
 /**
- * A shard's content changed while its size, times and inode stayed the same. Nobody knows since when it was read that way.
+ * Silent corruption: a shard's content changed while its size, times and inode did not. When it began is unknown.
  *
- * @param file its path on the node that found the damage
- * @param sha256 of the right content
- * @param foundMs by that node's clock; it only tells one incident from another
+ * @param file the path on the node that found the damage
+ * @param sha256 the digest of the correct content
+ * @param foundMs the time of detection on that node's clock, used only to distinguish incidents
  */
 public record ShardDamage(String file, String sha256, long foundMs) {
     static ShardDamage of(Path file, String id) {

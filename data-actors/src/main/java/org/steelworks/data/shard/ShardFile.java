@@ -51,8 +51,8 @@ public final class ShardFile implements AutoCloseable {
     /**
      * Opens a shard without hashing it.
      *
-     * @param blockLength tokens of a block
-     * @throws InvalidShard when the file is no shard, was cut off, or is no whole number of blocks
+     * @param blockLength the number of tokens per block
+     * @throws InvalidShard if the file is not a shard, is truncated, or does not hold a whole number of blocks
      */
     public static ShardFile open(Path file, int blockLength) throws IOException {
         try {
@@ -84,22 +84,20 @@ public final class ShardFile implements AutoCloseable {
         }
     }
 
-    /** The file. */
     public Path file() {
         return file;
     }
 
-    /** Its header. */
     public ShardHeader header() {
         return header;
     }
 
-    /** Blocks of the file, those of padding included. */
+    /** The number of blocks, including padding. */
     public long blocks() {
         return blocks;
     }
 
-    /** Tokens of a block. */
+    /** The number of tokens per block. */
     public int blockLength() {
         return blockLength;
     }
@@ -108,7 +106,7 @@ public final class ShardFile implements AutoCloseable {
         return identity.sha256();
     }
 
-    /** What {@link #verify} has found. */
+    /** The damage that {@link #verify} found, if any. */
     public Optional<ShardDamage> damage() {
         return Optional.ofNullable(damage);
     }

@@ -12,11 +12,11 @@ import org.steelworks.core.io.Disk;
 import org.steelworks.data.shard.format.InvalidShard;
 
 /**
- * The folder that a packing writes to. Everything is written aside, synced, and renamed into place, the index last: a
- * folder with an index is complete. What a killed packing left stays aside until the next one decides what to keep.
+ * The output folder of a packing job. Files are written to a staging folder, synced, and renamed into place. The index
+ * comes last, so a folder with an index is complete. After a crash, the next job decides which staged files to keep.
  */
 public final class ShardFolder {
-    /** The file with the rows that became no document. */
+    /** The file that lists the rejected rows. */
     public static final String QUARANTINE = "quarantine.jsonl";
 
     static final String TOKENIZER = "tokenizer";
@@ -77,7 +77,7 @@ public final class ShardFolder {
         }
     }
 
-    /** Deletes all that was written aside, except these files and the journal. */
+    /** Deletes all staged files except these and the journal. */
     public void keepOnly(Set<Path> kept) throws IOException {
         for (Path file : written()) {
             if (!kept.contains(file)) {
@@ -101,12 +101,12 @@ public final class ShardFolder {
         return Disk.list(aside, file -> !file.equals(journal()));
     }
 
-    /** Where to write. */
+    /** The staging folder, to which all output is written. */
     public Path aside() {
         return aside;
     }
 
-    /** Publishes all that was written aside, with the tokenizer's files and the index. */
+    /** Publishes the staged files, with the tokenizer's files and the index. */
     public void publish(ShardIndex index) throws IOException {
         if (!holdsTokenizer()) {
             copyTokenizer();
@@ -127,12 +127,12 @@ public final class ShardFolder {
         Disk.sync(out);
     }
 
-    /** Deletes what is left aside, published or not. Close its files first, because NFS keeps open ones. */
+    /** Deletes the staging folder. Close its files first, because NFS keeps open ones. */
     public void cleanUp() throws IOException {
         Disk.delete(aside);
     }
 
-    /** An index aside means that the killed packing had begun to rename: what is no longer aside is moved back. */
+    /** A staged index means that publication was interrupted. Moves the published files back to the staging folder. */
     private void takeBack() throws IOException {
         if (!Files.exists(aside.resolve(ShardIndex.FILE))) {
             return;

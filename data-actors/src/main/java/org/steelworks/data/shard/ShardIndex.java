@@ -18,15 +18,15 @@ import org.steelworks.data.shard.format.ShardHeader;
 import org.steelworks.data.shard.format.TokenType;
 
 /**
- * What {@code index.json} of a folder of shards says.
+ * The content of a shard folder's {@code index.json}.
  *
- * @param blockLength tokens of a block
- * @param tokenizerDigest of the tokenizer that made the ids
- * @param vocabularySize of that tokenizer
- * @param padId fills up the last block
- * @param eosId ends a document
- * @param documents in all shards
- * @param shards in order
+ * @param blockLength the number of tokens per block
+ * @param tokenizerDigest the digest of the tokenizer that produced the IDs
+ * @param vocabularySize that tokenizer's vocabulary size
+ * @param padId the padding token
+ * @param eosId the token that ends a document
+ * @param documents the total number of documents
+ * @param shards the shards, in order
  */
 public record ShardIndex(
         int blockLength,
@@ -49,10 +49,9 @@ public record ShardIndex(
      * One shard.
      *
      * @param file its name in the folder
-     * @param sha256 of the whole file
-     * @param header of the file
-     * @param blocks that the file holds, those of padding included
-     * @param tokens before the padding
+     * @param sha256 the digest of the whole file
+     * @param blocks the number of blocks, including padding
+     * @param tokens the number of tokens, excluding padding
      */
     public record Shard(String file, String sha256, ShardHeader header, long blocks, long tokens) {}
 
@@ -60,12 +59,12 @@ public record ShardIndex(
         shards = List.copyOf(shards);
     }
 
-    /** Tokens of all shards, padding not counted. */
+    /** The total number of tokens, excluding padding. */
     public long tokens() {
         return shards.stream().mapToLong(Shard::tokens).sum();
     }
 
-    /** Blocks of all shards, those of padding included. */
+    /** The total number of blocks, including padding. */
     public long blocks() {
         return shards.stream().mapToLong(Shard::blocks).sum();
     }
@@ -95,7 +94,7 @@ public record ShardIndex(
     /**
      * Reads the index of a folder.
      *
-     * @throws InvalidShard when the file is no such index
+     * @throws InvalidShard if the file is not a valid index
      */
     public static ShardIndex read(Path folder) throws IOException {
         Path file = folder.resolve(FILE);
@@ -149,7 +148,7 @@ public record ShardIndex(
                 fields.number("tokens"));
     }
 
-    /** Reads fields that must be there. */
+    /** Reads required fields. */
     private record Fields(Path file, JsonNode node) {
         String text(String key) throws InvalidShard {
             if (!node.path(key).isTextual()) {

@@ -9,15 +9,15 @@ import org.steelworks.data.shard.format.InvalidShard;
 import org.steelworks.data.shard.format.ShardHeader;
 import org.steelworks.text.tokens.Tokenizer;
 
-/** Looks into one shard: its header, its identity and the first blocks as ids and text. */
+/** Inspects one shard: its header, its digests, and selected blocks as IDs and text. */
 public final class ShardInspect {
 
     /**
-     * What was found.
+     * The result of an inspection.
      *
-     * @param originalIdentity the MD5 by which the original loader orders files
-     * @param blocks in the file, those of padding included
-     * @param shown the blocks that were asked for
+     * @param originalIdentity the MD5 by which Steel-LLM's loader sorts files
+     * @param blocks the number of blocks in the file, including padding
+     * @param shown the requested blocks
      */
     public record Report(
             Path file,
@@ -32,14 +32,14 @@ public final class ShardInspect {
     /**
      * One block.
      *
-     * @param text decoded, special tokens as their literal text
+     * @param text the decoded text, including special tokens
      */
     @SuppressWarnings("ArrayRecordComponent")
     public record Block(long number, int[] ids, String text) {}
 
     private ShardInspect() {}
 
-    /** Block length that the index beside a shard names. */
+    /** Reads the block length from the index next to a shard. */
     public static int blockLengthBeside(Path file) throws IOException {
         Path folder = file.toAbsolutePath().getParent();
         if (!Files.isRegularFile(folder.resolve(ShardIndex.FILE))) {
@@ -49,17 +49,17 @@ public final class ShardInspect {
         return ShardIndex.read(folder).blockLength();
     }
 
-    /** The tokenizer folder that a packing leaves beside its shards; it may not exist. */
+    /** Returns the path of the tokenizer folder next to a shard, which may not exist. */
     public static Path tokenizerBeside(Path file) {
         return file.toAbsolutePath().getParent().resolve(ShardFolder.TOKENIZER);
     }
 
     /**
-     * Looks into {@code file}.
+     * Inspects a shard.
      *
      * @param tokenizer decodes the blocks
-     * @param first number of the first block to show
-     * @param count how many blocks to show at most
+     * @param first the index of the first block to show
+     * @param count the maximum number of blocks to show
      */
     public static Report inspect(Path file, int blockLength, Tokenizer tokenizer, long first, int count)
             throws IOException {

@@ -8,12 +8,12 @@ import org.steelworks.core.ledger.DataLedger;
 import org.steelworks.data.growth.ListedShard;
 
 /**
- * What a node found under the paths of a run.
+ * The shards that a node found under a run's paths.
  *
- * @param sets shards of each training set, in order
- * @param packed what the indexes beside them say, those of the validation sets included
- * @param validation ledger of the validation sets, or null where the run has none
- * @param notes what a user should know, a sentence each
+ * @param sets the shards of each training set, in order
+ * @param packed the packing settings of the training and validation sets
+ * @param validation the ledger of the validation sets, or null if the run has none
+ * @param notes notes for the user, one sentence each
  */
 public record ShardListing(
         List<List<ListedShard>> sets, List<PackedWith> packed, DataLedger validation, List<String> notes) {
@@ -30,7 +30,7 @@ public record ShardListing(
                 .toList();
     }
 
-    /** What another node has otherwise, naming shards; empty where both would train the same. */
+    /** Describes the shards that differ from another node's listing, or returns an empty string if none do. */
     public String difference(ShardListing other) {
         List<String> said = new ArrayList<>();
         for (int set = 0; set < sets.size(); set++) {

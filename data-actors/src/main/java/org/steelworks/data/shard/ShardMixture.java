@@ -12,8 +12,7 @@ import org.steelworks.data.growth.ListedShard;
 import org.steelworks.data.shard.format.InvalidShard;
 
 /**
- * The shard sets of a run in the order of the recipe, opened. Reads are safe for any thread; {@link #close} once no reader
- * is left.
+ * A run's open shard sets, in recipe order. Reads are thread-safe. Call {@link #close} only after all reads have ended.
  */
 public final class ShardMixture implements AutoCloseable {
     private final String key;
@@ -29,9 +28,10 @@ public final class ShardMixture implements AutoCloseable {
     /**
      * Opens the sets, and hashes new or changed shards.
      *
-     * @param key of the recipe, for messages
-     * @param sources its value; at least one
-     * @throws InvalidShard when a shard is missing, changed, damaged, or of another block length; the message names it
+     * @param key the recipe key, for error messages
+     * @param sources the key's value, with at least one source
+     * @throws InvalidShard if a shard is missing, changed or damaged, or has the wrong block length. The message names
+     *     it.
      */
     public static ShardMixture open(
             String key, List<ShardSource> sources, ShardSet.Expectation expectation, HashProgress progress)
@@ -44,10 +44,10 @@ public final class ShardMixture implements AutoCloseable {
     }
 
     /**
-     * These sets with more shards in one of them. The answer owns all of them: neither this mixture nor {@code added} is
-     * closed by itself any more.
+     * Returns a mixture with more shards in one set. The result owns all shards, so close neither this mixture nor
+     * {@code added}.
      *
-     * @param set number of the set, from 0
+     * @param set the 0-based index of the set
      */
     public ShardMixture with(int set, ShardSet added) {
         List<ShardSet> changed = new ArrayList<>(sets);
@@ -56,8 +56,8 @@ public final class ShardMixture implements AutoCloseable {
     }
 
     /**
-     * The same with shards that were offered for one of the sets, as {@link #with(int, ShardSet)}; an offer of nothing but
-     * what the set holds already is closed.
+     * Like {@link #with(int, ShardSet)}. If the set already has all offered shards, closes the offer and returns this
+     * mixture.
      */
     public ShardMixture with(int set, ShardOffer offer) {
         boolean held = offer.shards().members().stream()
@@ -69,25 +69,25 @@ public final class ShardMixture implements AutoCloseable {
         return with(set, offer.shards());
     }
 
-    /** What each of the sets holds. */
+    /** Lists the shards of each set. */
     public List<List<ListedShard>> listed() {
         return sets.stream().map(ShardListing::of).toList();
     }
 
-    /** The sets, as the data ledger numbers them. */
+    /** The sets, in data ledger order. */
     public List<ShardSet> sets() {
         return sets;
     }
 
-    /** What a user should know of files that were passed over, a sentence each. */
+    /** Notes on skipped files, one sentence each. */
     public List<String> notes() {
         return sets.stream().flatMap(set -> set.notes().stream()).toList();
     }
 
     /**
-     * The ledger of a run that begins with these shards, with a sentence why.
+     * Creates the initial ledger of a run with these shards.
      *
-     * @throws InvalidShard when a set has no samples or two shards have the same content; the message names them
+     * @throws InvalidShard if a set has no samples or two shards have the same content. The message names them.
      */
     public AppendRule.Accept begin() throws InvalidShard {
         List<AppendRule.Candidate> candidates = new ArrayList<>();

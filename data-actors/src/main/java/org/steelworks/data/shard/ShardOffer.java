@@ -7,7 +7,9 @@ import java.util.List;
 import org.steelworks.data.growth.ListedShard;
 import org.steelworks.data.shard.format.InvalidShard;
 
-/** Shards that somebody wants to add to a run, opened and read once. Close it, unless somebody takes the shards over. */
+/**
+ * Opened and hashed shards that may be added to a run. Close the offer unless ownership of the shards is transferred.
+ */
 public final class ShardOffer implements AutoCloseable {
     private final ShardSet shards;
     private final List<PackedWith> packed;
@@ -18,11 +20,12 @@ public final class ShardOffer implements AutoCloseable {
     }
 
     /**
-     * Opens them. Takes as long as the disk needs to read them.
+     * Opens the shards. Blocks on I/O.
      *
-     * @param paths shard files or folders of them
-     * @param sets paths that the run began with
-     * @throws InvalidShard where they are missing, damaged, empty, or lie among those of {@code sets}
+     * @param paths shard files or folders
+     * @param sets the run's initial paths
+     * @throws InvalidShard if the shards are missing, damaged or empty, or are inside an unindexed folder of
+     *     {@code sets}
      */
     public static ShardOffer open(List<Path> paths, List<Path> sets, ShardSet.Expectation expectation)
             throws IOException {
@@ -41,7 +44,7 @@ public final class ShardOffer implements AutoCloseable {
         }
     }
 
-    /** Whoever reads a folder without an index takes all shards in it for those that the run began with. */
+    /** Rejects a file inside an unindexed initial folder, because a restart would count it among the initial shards. */
     private static void requireApart(List<Path> sets, Path file) throws IOException {
         for (Path folder : sets) {
             boolean without = Files.isDirectory(folder) && !Files.exists(folder.resolve(ShardIndex.FILE));
@@ -52,17 +55,17 @@ public final class ShardOffer implements AutoCloseable {
         }
     }
 
-    /** What was found, in order. */
+    /** Lists the shards in order. */
     public List<ListedShard> listed() {
         return ShardListing.of(shards);
     }
 
-    /** What the indexes beside them say. */
+    /** The packing settings from the shards' indexes. */
     public List<PackedWith> packed() {
         return packed;
     }
 
-    /** For whoever takes them over. */
+    /** Exposes the shards for a transfer of ownership. */
     ShardSet shards() {
         return shards;
     }

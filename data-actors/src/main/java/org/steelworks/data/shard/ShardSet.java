@@ -10,32 +10,32 @@ import org.steelworks.core.ledger.ShardEntry;
 import org.steelworks.data.shard.format.InvalidShard;
 
 /**
- * The shards behind the given files and folders, in order, identified by content. Reads are safe for any
- * thread; {@link #close} once no reader is left.
+ * The ordered shards in a list of files and folders, identified by content. Reads are thread-safe. Call {@link #close}
+ * only after all reads have ended.
  */
 public final class ShardSet implements AutoCloseable {
-    /** In which order shards stand, and which of their blocks are samples. */
+    /** Determines the order of the shards, and which blocks count as samples. */
     public enum Arrangement {
-        /** As given: index order or sorted names; blocks of nothing but padding at a shard's end are no samples. */
+        /** In index order, or sorted by name. Trailing blocks that hold only padding are not samples. */
         AS_PACKED,
-        /** As the original loader: ascending by its MD5 identity; every block is a sample. */
+        /** Sorted by Steel-LLM's MD5 identity. Every block is a sample, as in its loader. */
         AS_ORIGINAL
     }
 
     /**
-     * What the recipe says about shards.
+     * The recipe's requirements for shards.
      *
-     * @param blockLength tokens of a block, one more than the sequence length
-     * @param padId token that pads; only asked for in folders without an index
-     * @param arrangement order of shards
+     * @param blockLength the number of tokens per block: the sequence length plus one
+     * @param padId the padding token, needed only for folders without an index
+     * @param arrangement the order of the shards
      */
     public record Expectation(int blockLength, int padId, Arrangement arrangement) {}
 
     /**
      * One shard of the set.
      *
-     * @param name for messages: folder and file
-     * @param entry content and samples, as the data ledger keeps them
+     * @param name its folder and file name, for messages
+     * @param entry its digest and sample count, as stored in the data ledger
      */
     public record Member(String name, ShardEntry entry, ShardFile shard) {}
 
@@ -59,7 +59,7 @@ public final class ShardSet implements AutoCloseable {
         return open(roots, expectation, new HashProgress());
     }
 
-    /** The same, with a view of the progress. */
+    /** Opens shards and reports the hashing progress. */
     public static ShardSet open(List<Path> roots, Expectation expectation, HashProgress progress) throws IOException {
         ShardSetReader reader = new ShardSetReader(expectation, DigestCache.ofUser(), progress);
         for (Path root : roots) {
@@ -68,7 +68,7 @@ public final class ShardSet implements AutoCloseable {
         return new ShardSet(reader.arranged(), reader.notes());
     }
 
-    /** This set with the shards of another behind its own. It owns both: neither is closed by itself. */
+    /** Returns a set with the other set's shards appended. The result owns all shards, so close neither input. */
     ShardSet with(ShardSet added) {
         List<Member> all = new ArrayList<>(members);
         all.addAll(added.members);
@@ -77,7 +77,7 @@ public final class ShardSet implements AutoCloseable {
         return new ShardSet(all, said);
     }
 
-    /** What a user should know of files that were passed over, a sentence each. */
+    /** Notes on skipped files, one sentence each. */
     public List<String> notes() {
         return notes;
     }
@@ -87,7 +87,7 @@ public final class ShardSet implements AutoCloseable {
         return members;
     }
 
-    /** Whether a shard with this content is among them. */
+    /** Whether the set has a shard with this content. */
     boolean holds(ShardEntry entry) {
         return byHash.containsKey(entry.sha256());
     }

@@ -86,7 +86,7 @@ final class ShardSetReader {
         return index.shards();
     }
 
-    /** @param listed what the index says, or null without an index */
+    /** @param listed the shard's index entry, or null if there is no index */
     private Found open(DigestCache.Entry entry, ShardIndex.Shard listed) throws IOException {
         ShardFile shard = ShardFile.open(entry, expectation.blockLength(), progress::hashed);
         if (listed != null && !shard.sha256().equals(listed.sha256())) {

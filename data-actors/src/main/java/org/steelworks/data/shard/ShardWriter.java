@@ -20,16 +20,16 @@ public final class ShardWriter implements Packer.Shards, AutoCloseable {
     private static final int PADDING_TOKENS = 4096;
 
     /**
-     * How shards look.
+     * The layout of the shards.
      *
-     * @param elements tokens of a full shard
-     * @param fit whether a first shard that is not full is cut to whole blocks
+     * @param elements the number of tokens in a full shard
+     * @param fit whether a partly filled first shard is shortened to the blocks that it needs
      */
     public record Format(TokenType type, int blockLength, long elements, boolean fit, int padId) {}
 
     /** A shard whose file is complete. {@code tokens} does not count padding. */
     public record Sealed(Path file, ShardHeader header, long blocks, long tokens) {
-        /** Reads the file. Any thread may do that. */
+        /** Hashes the file and returns its index entry. Thread-safe. */
         public ShardIndex.Shard hashed() throws IOException {
             return new ShardIndex.Shard(file.getFileName().toString(), FileDigest.sha256(file), header, blocks, tokens);
         }

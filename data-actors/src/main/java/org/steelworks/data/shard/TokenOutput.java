@@ -14,7 +14,10 @@ import java.util.concurrent.Future;
 import org.steelworks.core.io.Daemons;
 import org.steelworks.data.shard.format.TokenType;
 
-/** Converts token ids to bytes and writes them, on a few threads with one buffer each. Its caller is one thread. */
+/**
+ * Converts token IDs to bytes and writes them on background threads, each with its own buffer. Use it from one thread
+ * only.
+ */
 final class TokenOutput implements AutoCloseable {
     private static final int BUFFERS = 4;
     private static final int BUFFER_TOKENS = 1 << 17;

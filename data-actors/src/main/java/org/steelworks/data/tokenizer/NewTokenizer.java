@@ -14,7 +14,7 @@ import org.steelworks.text.tokens.BpeDefinition;
 import org.steelworks.text.tokens.TokenizerDefinition;
 import org.steelworks.text.tokens.TokenizerFolder;
 
-/** The files of a tokenizer that was just learned: Qwen's steps, special tokens and chat template. */
+/** Writes the files of a newly trained tokenizer, with Qwen's pipeline, special tokens and chat template. */
 public final class NewTokenizer {
     private static final List<String> SPECIAL = List.of("<|endoftext|>", "<|im_start|>", "<|im_end|>");
     private static final String CONFIG = "tokenizer_config.json";
@@ -27,9 +27,9 @@ public final class NewTokenizer {
     }
 
     /**
-     * Writes the folder, as transformers and {@link org.steelworks.text.tokens.Tokenizer} read it.
+     * Writes a folder that transformers and {@link org.steelworks.text.tokens.Tokenizer} can load.
      *
-     * @param tokens by id, in the characters that show bytes
+     * @param tokens the tokens by ID, in the byte-level BPE alphabet
      */
     public static void write(Path folder, List<String> tokens, MergeList merges) throws IOException {
         Vocabulary vocabulary = new Vocabulary();

@@ -11,12 +11,14 @@ import java.util.concurrent.Future;
 import org.steelworks.core.io.Daemons;
 import org.steelworks.text.merges.WordCounts;
 
-/** Counts the words of documents on several threads; holds a bounded number of documents. Its caller is one thread. */
+/**
+ * Counts the words of documents in parallel, with a bounded number of documents in memory. Use it from one thread only.
+ */
 final class ParallelCounting implements AutoCloseable {
     private static final int BATCH_CHARS = 1 << 18;
     private static final int BATCH_TEXTS = 4096;
 
-    /** Documents of one level that are not handed over yet. */
+    /** Documents of one sampling level that have not been submitted yet. */
     private static final class Gathered {
         private final List<String> texts = new ArrayList<>();
         private long chars;
@@ -35,7 +37,7 @@ final class ParallelCounting implements AutoCloseable {
         this.threads = Executors.newFixedThreadPool(parallelism, Daemons.named("count"));
     }
 
-    /** Takes a document; waits while too much is under way. */
+    /** Adds a document. Blocks if too many batches are in flight. */
     void add(String text) {
         int level = WordCounts.level(documents++);
         Gathered batch = gathered.computeIfAbsent(level, first -> new Gathered());

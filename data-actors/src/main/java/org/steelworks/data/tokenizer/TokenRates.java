@@ -11,16 +11,16 @@ import java.util.Map;
 import org.steelworks.data.pack.DocumentTexts;
 import org.steelworks.text.tokens.Tokenizer;
 
-/** How many tokens tokenizers need for the same documents, by the writing of these. */
+/** Compares the token counts of several tokenizers on the same documents, by writing system. */
 public final class TokenRates {
-    /** Of one writing; more text tells nothing new. */
+    /** The limit per writing system. More text would barely change the result. */
     private static final long MOST_CHARACTERS = 5_000_000;
 
     /**
-     * Documents of one writing.
+     * The totals for one writing system.
      *
-     * @param characters Unicode code points
-     * @param tokens of each tokenizer
+     * @param characters the number of Unicode code points
+     * @param tokens the token count for each tokenizer
      */
     public record Rate(String writing, long documents, long characters, List<Long> tokens) {
         public Rate {
@@ -45,7 +45,10 @@ public final class TokenRates {
         this.tokenizers = tokenizers;
     }
 
-    /** Encodes the documents of files, of each writing the first five million characters; the writing with most of them comes first. */
+    /**
+     * Encodes about the first five million characters of each writing system. The result is sorted by character count,
+     * largest first.
+     */
     public static List<Rate> of(List<Tokenizer> tokenizers, List<Path> in, DocumentTexts.Progress progress)
             throws IOException {
         TokenRates rates = new TokenRates(tokenizers);

@@ -14,18 +14,18 @@ import org.steelworks.text.merges.WordCounts;
 
 /** Trains a tokenizer on the documents of files and writes its folder. */
 public final class TokenizerTraining {
-    /** Distinct words, in bytes, at most. */
+    /** The limit on the total size of the distinct words. */
     private static final long MOST_WORD_BYTES = 128 << 20;
-    /** What the search needs of memory for each byte of a distinct word. */
+    /** The bytes of heap that the merge search needs per byte of distinct words. */
     private static final int MEMORY_PER_BYTE = 24;
 
     private static final int BYTES = 256;
 
     /**
-     * What to train.
+     * The training configuration.
      *
-     * @param size tokens at most, special ones included
-     * @param leastCount pairs met less often are not merged
+     * @param size the maximum vocabulary size, including special tokens
+     * @param leastCount the minimum frequency for merging a pair
      */
     public record Spec(List<Path> in, Path out, int size, long leastCount, int threads) {
         public Spec {
@@ -43,7 +43,7 @@ public final class TokenizerTraining {
         }
     }
 
-    /** Hears how far the work is. */
+    /** Receives progress updates. */
     public interface Progress {
         void reading(long bytes, long total);
 
@@ -51,10 +51,10 @@ public final class TokenizerTraining {
     }
 
     /**
-     * What became of it.
+     * The result of training.
      *
-     * @param counted documents whose words were counted: all, or as many as fit the memory
-     * @param tokens special ones included
+     * @param counted the number of documents whose words were counted, which memory may limit
+     * @param tokens the vocabulary size, including special tokens
      */
     public record Outcome(long documents, long counted, int tokens, long rejected, List<Reject> firstRejects) {
         public Outcome {
@@ -64,7 +64,10 @@ public final class TokenizerTraining {
 
     private TokenizerTraining() {}
 
-    /** Trains. The files are a function of the documents, their order and the sizes alone, not of the threads. */
+    /**
+     * Trains the tokenizer. The result depends only on the documents, their order and the size limits, not on the
+     * number of threads.
+     */
     public static Outcome run(Spec spec, Progress progress) throws IOException {
         if (Files.exists(spec.out().resolve("tokenizer.json"))) {
             throw new FileAlreadyExistsException(

@@ -5,9 +5,9 @@ import java.util.EnumMap;
 import java.util.Locale;
 import java.util.Map;
 
-/** In which writing most letters of a text stand, by the name that people give it. */
+/** Detects a text's dominant writing system and returns its common name. */
 final class Writing {
-    /** Japanese has as many Chinese characters as others, and kana between them. */
+    /** Japanese can consist mostly of Han characters, so one kana per this many of them identifies it. */
     private static final int LETTERS_FOR_ONE_KANA = 20;
 
     private Writing() {}

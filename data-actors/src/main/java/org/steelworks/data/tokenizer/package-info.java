@@ -1,2 +1,2 @@
-/** Makes tokenizers from text, and tells how well one fits a text. */
+/** Trains tokenizers, and measures how well they compress a text. */
 package org.steelworks.data.tokenizer;

@@ -51,7 +51,7 @@ final class Cases {
         return nodes;
     }
 
-    /** The operator that a one-line recipe makes. */
+    /** Creates an operator from its name and YAML parameters. */
     static Operator operator(String name, String parameters) {
         String yaml = "process:\n  - " + name + ": " + parameters;
         return new OperatorRecipeReader(OperatorRegistry.standard())

@@ -21,16 +21,17 @@ import org.steelworks.text.FastTextCases;
 import org.steelworks.text.PerplexityCases;
 
 /**
- * What holds for every operator of the registry on every text. A new operator is taken up by itself: with its defaults, or,
- * where these need a file or are refused, with parameters named here; a mapper has to be idempotent or to show a text on
- * which the original is not.
+ * Properties that every registered operator must have on any text.
+ *
+ * <p>New operators are tested automatically with their defaults. If the defaults are unusable, list parameters here. A
+ * mapper must be idempotent, unless a text is listed on which Data-Juicer's version is not.
  */
 final class EveryOperatorTest {
     private static final int ROUNDS = 150;
 
     private static final String PIECES = "sp_model: '" + PerplexityCases.file("unigram.model") + "'";
 
-    /** Beside the defaults. */
+    /** Parameter sets tested in addition to the defaults. */
     private static final Map<String, List<String>> PARAMETERS = Map.ofEntries(
             entry("chinese_convert_mapper", List.of("{mode: t2s}")),
             entry("clean_email_mapper", List.of("{repl: <email>}")),
@@ -72,11 +73,11 @@ final class EveryOperatorTest {
                             "{tokenization: sentencepiece, tokenizer_model: '" + PerplexityCases.file("bpe.model")
                                     + "', num_permutations: 20, num_bands: 5, num_rows_per_band: 4}")));
 
-    /** Defaults that are refused: they need a file of the user's, or are not available. */
+    /** Operators whose defaults are unsupported or need a user-supplied file. */
     private static final List<String> WITHOUT_DEFAULTS =
             List.of("chinese_convert_mapper", "perplexity_filter", "language_id_score_filter");
 
-    /** Texts that the original changes again when it is run on its own result. */
+    /** Texts on which Data-Juicer's mapper is not idempotent. */
     private static final Map<String, String> CHANGED_TWICE = Map.ofEntries(
             entry("clean_html_mapper", "&amp;lt;"),
             entry("clean_copyright_mapper", "/* copyright */ /* copyright */"),
@@ -135,7 +136,7 @@ final class EveryOperatorTest {
     }
 
     private static void check(Operator operator, String text, String at) {
-        // an equal text in another place of memory
+        // An equal but distinct String object.
         String same = String.valueOf(text.toCharArray());
         if (operator instanceof Mapper mapper) {
             String mapped = mapper.map(text);

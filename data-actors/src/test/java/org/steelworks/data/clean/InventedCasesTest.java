@@ -14,7 +14,7 @@ import org.steelworks.data.clean.recipe.OperatorRecipeReader;
 import org.steelworks.data.clean.recipe.OperatorRegistry;
 import org.steelworks.data.document.Document;
 
-/** Each operator alone on invented texts, against what Data-Juicer 1.0.3 made of them with the published parameters. */
+/** Compares each operator with Data-Juicer 1.0.3 on synthetic texts, using Steel-LLM's published parameters. */
 final class InventedCasesTest {
     private static final List<JsonNode> CASES = Cases.resource("/clean/invented-cases.jsonl");
 

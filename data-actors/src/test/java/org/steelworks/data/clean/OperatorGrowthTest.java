@@ -18,28 +18,31 @@ import org.steelworks.data.clean.recipe.OperatorRecipeReader;
 import org.steelworks.data.clean.recipe.OperatorRegistry;
 
 /**
- * No text makes the time that an operator takes for a megabyte grow with the length of the text. Compared are processor times
- * of this thread for one text and the same text several times longer.
+ * Checks that operators run in roughly linear time, by comparing this thread's CPU time on a short and a long version
+ * of each text.
  */
 final class OperatorGrowthTest {
     private static final ThreadMXBean CLOCK = ManagementFactory.getThreadMXBean();
 
-    /** What takes less for so long a text has no step that grows with it. */
+    /** An operator that handles this length within {@code QUICK_NS} is assumed to be linear. */
     private static final int FIRST_LENGTH = 1 << 15;
 
     private static final long QUICK_NS = 500_000;
 
-    /** Between lengths n and 4n: n log n and larger caches cost less than this, n² is 2. */
+    /**
+     * The limit on the growth exponent between lengths n and 4n. It allows for n log n and cache effects. Quadratic
+     * growth gives 2.
+     */
     private static final double STEEPEST = 1.5;
 
     private static final int TRIES = 4;
 
-    /** What takes so long is no matter of moments. */
+    /** Measurements this long are not dominated by timing noise. */
     private static final long CERTAIN_NS = 200_000_000;
 
     private static final int WARMING = 16;
 
-    /** An operator gets every so many fragments alone, and all of them mixed; the long form gives it each one. */
+    /** Each operator is tested on every Nth fragment and on a mix of all. Set this to 1 to test every fragment. */
     private static final int STRIDE = Integer.getInteger("steel.growth.stride", 6);
 
     /** Repeated to any length. */
@@ -284,7 +287,7 @@ final class OperatorGrowthTest {
         return text.toString();
     }
 
-    /** As many as a text may have. */
+    /** Builds a text that defines 200 macros and uses them repeatedly. */
     private static String differentMacros(int length) {
         StringBuilder text = new StringBuilder(length);
         for (int i = 0; i < 200; i++) {
@@ -330,7 +333,7 @@ final class OperatorGrowthTest {
                 return found == 0 ? "" : text;
             }
         };
-        // the compiler may be late on a busy machine, and half compiled code makes the shorter text look slow
+        // JIT compilation can be late on a busy machine, which would make the shorter text look slow.
         String shorter = "a".repeat(FIRST_LENGTH >> 2);
         long warmUntilNs = CLOCK.getCurrentThreadCpuTime() + CERTAIN_NS * 5;
         while (CLOCK.getCurrentThreadCpuTime() < warmUntilNs) {
@@ -339,7 +342,7 @@ final class OperatorGrowthTest {
         assertThat(steepness(quadratic, length -> "a".repeat(length))).isGreaterThan(STEEPEST);
     }
 
-    /** Makes a text of about that length. */
+    /** Generates a text of approximately the given length. */
     private interface Text {
         String of(int length);
     }
@@ -349,8 +352,8 @@ final class OperatorGrowthTest {
     }
 
     /**
-     * The exponent of the growth between the least times of some tries; 0 where a long text is quick. What looks steep within
-     * moments may be a pause of the machine, so it is looked at again in longer texts: n² stays n² there.
+     * Estimates the growth exponent from the best of several timings, or returns 0 if the operator is fast on a long
+     * text. A high exponent from short timings may be noise, so it is measured again on longer texts.
      */
     private static double steepness(Operator operator, Text text) {
         if (nanos(operator, text.of(FIRST_LENGTH)) < QUICK_NS) {
@@ -361,7 +364,7 @@ final class OperatorGrowthTest {
         for (int length = FIRST_LENGTH; steepness >= STEEPEST && longerNs < CERTAIN_NS; length *= 4) {
             String shorter = text.of(length >> 2);
             String longer = text.of(length);
-            // compiled code is compared with compiled code
+            // Warm up, so that both timings use JIT-compiled code.
             for (int i = 0; length == FIRST_LENGTH && i < WARMING; i++) {
                 apply(operator, shorter);
             }

@@ -109,7 +109,7 @@ final class OperatorParityTest {
         }
     }
 
-    /** With the golden folder's small models in place of the published ones. */
+    /** Creates the filter with the golden folder's small models instead of the published ones. */
     private Filter perplexityFilter(String parameters) {
         Path models = goldens.resolve("data/step2/assets/toy_ppl");
         return (Filter) Cases.operator(
@@ -149,7 +149,7 @@ final class OperatorParityTest {
         for (JsonNode given : file.get("cases")) {
             JsonNode arguments = given.get("op_args");
             String mode = arguments.path("mode").asText("t2s");
-            // word models are the user's: those cases have a language and no model here
+            // The Chinese cases need a user-supplied tokenizer model, so they are skipped.
             boolean modelled = arguments.path("lang").asText().equals("zh");
             if (mode.equals("t2s") && !modelled) {
                 Operator operator = Cases.operator(name, parameters(name, arguments));
@@ -171,7 +171,7 @@ final class OperatorParityTest {
         }
     }
 
-    /** Without {@code pattern}: these tests give the built-in ones. */
+    /** Converts recorded arguments to YAML. Omits {@code pattern}, since these cases use the built-in patterns. */
     private static String parameters(String name, JsonNode arguments) {
         List<String> parameters = new ArrayList<>();
         if (name.equals("chinese_convert_mapper")) {

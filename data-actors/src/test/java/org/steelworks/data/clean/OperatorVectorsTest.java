@@ -14,7 +14,7 @@ import org.steelworks.data.clean.dedup.MinHashDeduplicator;
 import org.steelworks.data.clean.dedup.SimHashDeduplicator;
 import org.steelworks.data.clean.recipe.OperatorRecipeException;
 
-/** Short texts that show an operator's rule, with what Data-Juicer makes of them. */
+/** Short examples of each operator's behaviour, with Data-Juicer's output as the expected value. */
 final class OperatorVectorsTest {
 
     static Stream<JsonNode> vectors() {

@@ -15,7 +15,7 @@ import org.steelworks.data.clean.recipe.OperatorRecipeReader;
 import org.steelworks.data.clean.recipe.OperatorRegistry;
 import org.steelworks.data.document.Document;
 
-/** What people write comes through the recipe for their own text as they wrote it; what is no text goes. */
+/** Checks that {@code steel-text-corrected} preserves ordinary writing and removes markup and junk. */
 final class OwnTextTest {
     private final OperatorRecipe recipe =
             new OperatorRecipeReader(OperatorRegistry.standard()).bundled("steel-text-corrected");

@@ -43,7 +43,7 @@ import org.steelworks.data.shard.ShardCopies;
 import org.steelworks.data.shard.ShardFiles;
 import org.steelworks.data.shard.format.TokenType;
 
-/** Shards hold 0, 1, 2, …, in order: sample s of blocks of b tokens is s·b … s·b + b - 1. */
+/** The shards hold the tokens 0, 1, 2, …, so with block length b, sample s is s·b … s·b + b - 1. */
 @InterruptAfter(90)
 @ExtendWith(SeedExtension.class)
 class FeedAgentTest {
@@ -87,7 +87,7 @@ class FeedAgentTest {
         return keep(new FeedStation(slot, settings, driver.driverFolder()));
     }
 
-    /** Two shards of {@code samples} samples in all, the second beginning in the middle. */
+    /** Creates two shards that each hold half of the samples. */
     private RunShards shards(RunId run, FeedPlan plan, int block, int samples) throws IOException {
         Path data = folder.resolve(run.value());
         int half = samples / 2 * block;
@@ -122,7 +122,7 @@ class FeedAgentTest {
         return shards.order(generation, members, endpoints, source);
     }
 
-    /** Of a run that begins with these shards. */
+    /** Returns the initial data ledger for these shards. */
     static DataLedger ledger(RunShards shards) {
         return new DataRecord(shards.listing().sets(), List.of()).firstLedger(List.of(1.0));
     }
@@ -141,7 +141,7 @@ class FeedAgentTest {
         }
     }
 
-    /** Asks again and again, as workers do, until all leaves of steps [first, end) are there. */
+    /** Repeats requests, like a worker, until all leaves of steps [first, end) have arrived. */
     private void fetch(FeedStation station, long generation, int sender, LeafRange leaves, long first, long end) {
         long[] nextNs = {System.nanoTime()};
         FeedStation.await(

@@ -33,8 +33,8 @@ import org.steelworks.data.shard.ShardSet;
 import org.steelworks.data.shard.format.TokenType;
 
 /**
- * The machine that feeds a run is lost while a worker of another machine trains: a third one that reads the same shards
- * goes on, over UDP between three media drivers, on data that had grown before.
+ * Tests feed failover after data was added to a run. The old feed, the new feed and the worker each have their own
+ * media driver, and communicate over UDP.
  */
 @InterruptAfter(90)
 class FeedMoveTest {
@@ -79,7 +79,7 @@ class FeedMoveTest {
             worker.enter(RUN, generation, agent.endpoint());
         }
 
-        /** As it is when a machine loses its power: nobody says goodbye. */
+        /** Simulates a power loss: peers are not notified. */
         @Override
         public void close() {
             agent.close();
@@ -124,7 +124,7 @@ class FeedMoveTest {
                 null);
     }
 
-    /** 20 blocks at first, 12 more behind step 2. */
+    /** Returns a ledger with 20 initial blocks, and 12 more added after step 2. */
     private DataLedger grown() throws IOException {
         List<ListedShard> all = new ArrayList<>();
         DataLedger ledger = DataLedger.empty();
@@ -173,7 +173,7 @@ class FeedMoveTest {
                             .contains("shared-more/b.bin is missing", "data.json"));
             assertThat(next.open("copy")).isInstanceOf(ShardSupervisor.Opened.class);
             next.serve(2, ledger);
-            // step 4 was under way: it is computed again, from the same samples
+            // Step 4 was in progress, so it is repeated with the same samples.
             for (long step = 4; step <= 8; step++) {
                 fetch(2, step);
                 if (step > 4) {
@@ -199,7 +199,7 @@ class FeedMoveTest {
         }
     }
 
-    /** First tokens of a step's blocks, which tell them apart. */
+    /** Identifies a step's blocks by their first tokens. */
     private List<Integer> blocks(long generation, long step) {
         List<Integer> found = new ArrayList<>();
         for (int leaf = 0; leaf < PLAN.leaves(); leaf++) {

@@ -29,7 +29,7 @@ import org.steelworks.core.id.RunId;
 import org.steelworks.core.id.WorkerId;
 import org.steelworks.core.leaf.LeafRange;
 
-/** A worker as far as the feed sees it: asks for blocks and keeps what comes. One thread. */
+/** A fake worker that requests blocks and stores them. Not thread-safe. */
 final class FeedStation implements ChunkSink, AutoCloseable {
     private static final PeerId FEED = new PeerId("feed");
 
@@ -85,14 +85,14 @@ final class FeedStation implements ChunkSink, AutoCloseable {
         plane.connect(FEED, feed);
     }
 
-    /** Asks once; false while the feed does not read. */
+    /** Sends one request. Returns false if the stream to the feed does not accept it. */
     boolean ask(RunId run, long generation, int sender, LeafRange leaves, long firstStep, long endStep) {
         ByteBuffer bytes = new CreditFrame(leaves, firstStep, endStep).encode();
         FrameKey key = FrameKey.credit(run.tag(), generation, firstStep, sender, requests++);
         return plane.send(FEED, key, bytes, 0, bytes.capacity(), SendListener.NONE) == SendResult.SENT;
     }
 
-    /** The tokens of a leaf, null if they have not come. */
+    /** Returns the tokens of a leaf, or null if they have not arrived. */
     int[] tokens(RunId run, long generation, long step, int leaf) {
         return received.get(FrameKey.block(run.tag(), generation, step, FrameKey.NONE, leaf));
     }
@@ -102,7 +102,7 @@ final class FeedStation implements ChunkSink, AutoCloseable {
         return arrivals;
     }
 
-    /** Lets the stations work in turn on this thread until the condition holds. */
+    /** Polls the workers on this thread until the condition holds. */
     static void await(String what, BooleanSupplier condition, FeedStation... stations) {
         long deadlineNs = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
         IdleStrategy idle = new org.agrona.concurrent.BackoffIdleStrategy(1, 1, 1_000, 100_000);

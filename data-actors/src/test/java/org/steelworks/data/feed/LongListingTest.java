@@ -31,7 +31,7 @@ import org.steelworks.data.plan.FeedPlan;
 import org.steelworks.data.shard.ListingRule;
 import org.steelworks.data.shard.ShardListing;
 
-/** What the feed of a run with 100,000 shards tells, between the actor systems of two nodes. */
+/** Sends the feed messages of a run with 100,000 shards between two actor systems. */
 @InterruptAfter(120)
 @ExtendWith(SeedExtension.class)
 class LongListingTest {

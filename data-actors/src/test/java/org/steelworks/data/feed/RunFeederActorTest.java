@@ -114,14 +114,14 @@ class RunFeederActorTest {
         ShardFiles.counting(folder.resolve(node).resolve("more/b.bin"), TokenType.UINT16, 500, 12 * BLOCK);
     }
 
-    /** A data node that comes while a feeder runs. It is asked at once, so all its shards are there before. */
+    /** Adds a data node to a running feeder. The shards are written first, because the node is queried immediately. */
     private Node joins(String name) throws IOException {
         writeShards(name);
         writeMore(name);
         return new Node(name, true);
     }
 
-    /** A feeder that starts sooner would not know of the host. */
+    /** Waits until the receptionist lists the host, so that a new feeder will find it. */
     private void awaitListed(ActorRef<FeedHost.Command> host) {
         TestProbe<Receptionist.Listing> listings = kit.createTestProbe(Receptionist.Listing.class);
         kit.system().receptionist().tell(Receptionist.subscribe(FeedHost.KEY, listings.ref()));
@@ -149,7 +149,7 @@ class RunFeederActorTest {
         workersDriver.close();
     }
 
-    /** What recipes name; nobody has it under this path. */
+    /** The path in the recipe. It does not exist, and each node maps it to its own copy. */
     private Path corpus() {
         return folder.resolve("corpus");
     }
@@ -235,7 +235,7 @@ class RunFeederActorTest {
         worker.enter(RUN, generation, feed);
     }
 
-    /** First tokens of a step's blocks, which tell them apart. */
+    /** Fetches a step, and identifies its blocks by their first tokens. */
     private List<Integer> step(long generation, long step) {
         FeedStation.await(
                 "step " + step + " of generation " + generation,
@@ -262,7 +262,7 @@ class RunFeederActorTest {
                 .orElseThrow();
     }
 
-    /** What a run without faults trains. */
+    /** Returns the blocks that a run without faults would read. */
     private List<Integer> undisturbed(Node node, DataLedger ledger, int steps, ShardRequest.Added... added)
             throws IOException {
         ShardCopies copies = new ShardCopies(List.of(new ShardCopies.Copy(corpus(), node.copy())));
@@ -471,7 +471,7 @@ class RunFeederActorTest {
             nowNs.addAndGet(1_000_000_000L);
             asked.replyTo().tell(new ShardSupervisor.Here(RUN, 0));
         }
-        // from now on it says nothing
+        // The node stops responding.
         for (int ping = 0; ping < 8; ping++) {
             supervisor.expectMessageClass(ShardSupervisor.Ping.class, PATIENCE);
             nowNs.addAndGet(1_000_000_000L);

@@ -98,7 +98,7 @@ class ShardSupervisorActorTest {
         return probe.expectMessageClass(ShardSupervisor.Opened.class, PATIENCE);
     }
 
-    /** Of a run that begins with the shards of the answer. */
+    /** Returns the initial data ledger for the opened shards. */
     private static DataLedger ledger(ShardSupervisor.Opened opened) {
         return record(opened).firstLedger(List.of(1.0));
     }

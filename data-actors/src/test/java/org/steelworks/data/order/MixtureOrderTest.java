@@ -226,7 +226,7 @@ class MixtureOrderTest {
         }
     }
 
-    /** Goes through the sets as somebody with heaps of cards would. */
+    /** Checks that each set is sampled without replacement until it is exhausted. */
     private static void requirePasses(long seed, List<DataLedger> grown, List<Long> places, List<Long> all) {
         int sets = grown.get(0).sets().size();
         List<List<Long>> known = new ArrayList<>();
@@ -260,7 +260,7 @@ class MixtureOrderTest {
         }
     }
 
-    /** Blocks by shard and place in it: the numbers of a ledger move when it grows. */
+    /** Identifies blocks by shard and offset, because ledger-wide indexes shift when data is added. */
     private static List<Long> byContent(SampleOrder order, DataLedger ledger, long end) {
         BlockTable table = new BlockTable(ledger);
         return samples(order, 0, end).stream()

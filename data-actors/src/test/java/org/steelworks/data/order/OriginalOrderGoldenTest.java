@@ -14,11 +14,11 @@ import org.steelworks.core.ledger.DataLedger;
 import org.steelworks.data.shard.ShardSet;
 import org.steelworks.text.Goldens;
 
-/** Against orders that the original loader and NumPy gave. */
+/** Compares with orders recorded from Steel-LLM's loader and from NumPy. */
 @Tag("goldens")
 class OriginalOrderGoldenTest {
     private static final String STEP3 = "data/step3/";
-    /** The file does not name it; it is the only seed below two million with this order. */
+    /** The golden file omits the seed. This is the only one below two million that gives its order. */
     private static final long SEED_OF_ADDED = 666;
 
     @Test

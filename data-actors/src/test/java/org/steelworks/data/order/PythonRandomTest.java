@@ -26,7 +26,10 @@ class PythonRandomTest {
         assertThat(sample(7, 0)).isEmpty();
     }
 
-    /** The sizes of Code-Feedback, just beyond where Python draws from a set, and of UltraFeedback, just below. */
+    /**
+     * Code-Feedback's size is just above the threshold at which Python switches to rejection sampling. UltraFeedback's
+     * is just below.
+     */
     @Test
     void shouldSampleAsManyAsTheOriginalDoes() throws NoSuchAlgorithmException {
         int[] code = sample(66_383, 13_667);
@@ -42,7 +45,7 @@ class PythonRandomTest {
         assertThatThrownBy(() -> sample(3, 4)).hasMessageContaining("4 of 3");
     }
 
-    /** Of the numbers with commas between them. */
+    /** Hashes the comma-separated numbers. */
     private static String digest(int[] numbers) throws NoSuchAlgorithmException {
         String text = Arrays.stream(numbers).mapToObj(Integer::toString).collect(Collectors.joining(","));
         return HexFormat.of()

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.data.read.record.RawLine;
 import org.steelworks.data.read.record.ReadingRules;
 
-/** On archives that Python's tarfile wrote. */
+/** Uses archives written by Python's tarfile. */
 class ArchiveStreamTest {
     @TempDir
     Path folder;

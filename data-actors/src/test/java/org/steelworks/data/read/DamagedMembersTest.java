@@ -30,7 +30,7 @@ import org.steelworks.data.read.record.RawLine;
 import org.steelworks.data.read.record.ReadingRules;
 import org.steelworks.text.encoding.Encoding;
 
-/** Compressed files of several members, and the crawls that are stored that way. */
+/** Tests recovery from corruption in multi-member compressed files, including web crawls. */
 class DamagedMembersTest {
     private static final List<String> LINES = IntStream.range(0, 5)
             .mapToObj(i -> "{\"text\": \"Ingot " + i + "\"}")

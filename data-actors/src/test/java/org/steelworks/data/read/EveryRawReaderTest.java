@@ -36,12 +36,12 @@ import org.steelworks.data.read.record.Reading;
 import org.steelworks.data.read.record.ReadingRules;
 import org.steelworks.data.read.record.TextField;
 
-/** What holds for every raw format on every file, however broken; a new format is taken up by itself. */
+/** Properties that every raw format must satisfy, even on corrupt files. New formats are covered automatically. */
 final class EveryRawReaderTest {
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final int LONGEST = 5000;
 
-    /** Keys inside of the lists of records. */
+    /** The keys of objects nested in a record's lists. */
     private static final List<String> INNER =
             List.of("title", "content", "from", "value", "human", "assistant", "upvotes", "text");
 
@@ -79,7 +79,7 @@ final class EveryRawReaderTest {
                     }
                 },
                 at::get);
-        // not only refusals are looked at
+        // Make sure that the test also covers accepted records.
         assertThat(texts[0]).isGreaterThan(10);
     }
 
@@ -95,7 +95,7 @@ final class EveryRawReaderTest {
         }
     }
 
-    /** Mostly a record of the format with odd values, now and then damaged or something else. */
+    /** Generates a record of the format with unusual values. Some results are corrupted or are not JSON. */
     private static byte[] record(RawFormat format, Random random) {
         if (format.isPlainText() || random.nextInt(12) == 0) {
             return RandomTexts.of(random, random.nextInt(100)).getBytes(UTF_8);

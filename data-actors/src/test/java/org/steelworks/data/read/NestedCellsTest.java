@@ -17,7 +17,7 @@ import org.steelworks.data.read.record.RecordSource;
 class NestedCellsTest {
     private static final ObjectMapper JSON = new ObjectMapper();
 
-    /** The rows are what pyarrow 26 reads in the file that it wrote. */
+    /** The file and the expected rows come from pyarrow 26. */
     @Test
     void shouldReadListsAndStructuresAsTheyWereWritten() throws IOException, URISyntaxException {
         Path file = Path.of(getClass().getResource("/raw/nested.parquet").toURI());

@@ -24,7 +24,7 @@ import org.steelworks.data.read.format.RawFormat;
 import org.steelworks.data.read.record.ReadingRules;
 import org.steelworks.text.Goldens;
 
-/** Against what the original program wrote for the same files. */
+/** Compares the output with Steel-LLM's output for the same files. */
 @Tag("goldens")
 @InterruptAfter(120)
 class RawGoldenTest {

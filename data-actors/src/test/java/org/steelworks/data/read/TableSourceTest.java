@@ -44,7 +44,7 @@ import org.steelworks.data.read.record.Reading;
 import org.steelworks.data.read.record.ReadingRules;
 import org.steelworks.data.read.record.TextField;
 
-/** On tables that pyarrow wrote: 40 rows in groups of 15, 15 and 10, several pages a group, page checksums. */
+/** Uses tables written by pyarrow: 40 rows in groups of 15, 15 and 10, with several checksummed pages per group. */
 class TableSourceTest {
     private static final String PLAIN = "text-none-v1.parquet";
     private static final String[] COLUMNS = {"text", "n", "ratio", "flag", "same"};
@@ -96,7 +96,10 @@ class TableSourceTest {
         }
     }
 
-    /** {@code nested.jsonl} has the rows as pyarrow 15 reads them; the tables differ in pages and in names within lists. */
+    /**
+     * {@code nested.jsonl} holds the rows as pyarrow 15 reads them. The tables differ in page version and in the names
+     * of list elements.
+     */
     @ParameterizedTest
     @ValueSource(strings = {"nested-v1.parquet", "nested-v2.parquet"})
     void shouldReadListsAndStructures(String name) throws IOException {

@@ -16,7 +16,7 @@ import org.steelworks.data.read.record.RecordSource;
 import org.steelworks.data.read.sheet.SheetSource;
 import org.steelworks.data.read.sheet.TableLayout;
 
-/** Text files that are one document, text tables, web pages and JSON on several lines. */
+/** Tests the readers of whole-file documents, CSV files, web pages and multi-line JSON. */
 class TextSourcesTest {
     private static ByteArrayInputStream bytes(String text) {
         return new ByteArrayInputStream(text.getBytes(UTF_8));

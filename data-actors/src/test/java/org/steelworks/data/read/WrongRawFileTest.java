@@ -39,12 +39,14 @@ import org.steelworks.text.encoding.Encoding;
 import org.tukaani.xz.LZMA2Options;
 import org.tukaani.xz.XZOutputStream;
 
-/** Whatever a raw file holds, its records are read to an end or refused one by one; nothing is thrown. */
+/**
+ * Fuzzes the raw file readers. For any input they must terminate without throwing, and accept or reject each record.
+ */
 @ExtendWith(SeedExtension.class)
 @Faults(53)
 class WrongRawFileTest implements Fuzzed {
     private static final int LONGEST = 1 << 16;
-    /** A file of 64 KiB that unpacks to a million lines gives as many small records with their causes, one after the other. */
+    /** A 64 KiB file can decompress to a million lines, and each line allocates a short-lived error record. */
     private static final long MOST_MEMORY = 4L << 30;
 
     private static final String LINES =

@@ -26,7 +26,7 @@ class DigestCacheTest {
     @TempDir
     private Path root;
 
-    /** A new instance knows only what another process would know. */
+    /** Creates an instance with no in-memory state, as another process would. */
     private DigestCache cache() {
         return new DigestCache(root);
     }

@@ -21,7 +21,7 @@ import org.steelworks.data.pack.PackSpec;
 import org.steelworks.data.pack.SourceSet;
 import org.steelworks.text.Goldens;
 
-/** Against files that the original program wrote. */
+/** Compares with shards written by Steel-LLM. */
 @Tag("goldens")
 class PackGoldenTest {
     private static final String OPEN = "data/step3/open/";

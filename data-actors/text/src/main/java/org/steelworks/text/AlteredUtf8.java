@@ -18,7 +18,7 @@ final class AlteredUtf8 {
         return text.getBytes(StandardCharsets.US_ASCII);
     }
 
-    /** Puts A0 back where a space stands in a sequence that would then be UTF-8; the argument itself if nowhere. */
+    /** Replaces a space with byte A0 if that completes a UTF-8 sequence. Returns the same array if nothing changes. */
     static byte[] restoreA0(byte[] bytes) {
         if (!hasAlteredSpace(bytes)) {
             return bytes;
@@ -45,7 +45,10 @@ final class AlteredUtf8 {
         return false;
     }
 
-    /** C3 and a space become C3, A0 and a space, except where a Portuguese word goes on. Always a copy. */
+    /**
+     * Inserts A0 between C3 and a space, which gives the word "à", unless the rest of a Portuguese word follows. Always
+     * returns a copy.
+     */
     private static byte[] separateAGrave(byte[] bytes) {
         byte[] out = new byte[bytes.length + bytes.length / 2 + 1];
         int length = 0;
@@ -108,7 +111,7 @@ final class AlteredUtf8 {
         return lead < 0xE0 ? 2 : lead < 0xF0 ? 3 : 4;
     }
 
-    /** Replaces each sequence with a lost byte by the UTF-8 of U+FFFD; the argument itself if there is none. */
+    /** Replaces each sequence that has a lost byte with U+FFFD in UTF-8. Returns the same array if there is none. */
     static byte[] replaceLossy(byte[] bytes) {
         byte[] out = null;
         int length = 0;
@@ -157,8 +160,8 @@ final class AlteredUtf8 {
     }
 
     /**
-     * {@code count} continuation places with at least one lost byte, of which at most one may be {@code ?}: a question
-     * mark counts as the lost byte of the sequence.
+     * Whether the {@code count} bytes are continuation bytes of which at least one is lost. At most one of the lost
+     * bytes may be {@code ?}.
      */
     private static boolean isLossyTail(byte[] bytes, int from, int count) {
         int lost = 0;

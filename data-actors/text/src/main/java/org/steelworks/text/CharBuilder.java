@@ -2,7 +2,7 @@ package org.steelworks.text;
 
 import java.util.Arrays;
 
-/** A growing text whose parts come from arrays. Not thread-safe. */
+/** A minimal string builder for appending ranges of char arrays. Not thread-safe. */
 public final class CharBuilder {
     private char[] chars;
     private int size;

@@ -3,9 +3,10 @@ package org.steelworks.text;
 import com.ibm.icu.text.Normalizer2;
 
 /**
- * The repairs of single characters, in ftfy 6's order: C1 controls to windows-1252, Latin ligatures apart, full- and
- * half-width forms to the usual width, curly quotes straight, line breaks to line feeds, lone surrogates to U+FFFD,
- * terminal escapes and control characters away. All but the escapes act on one character, so they are one table. Immutable.
+ * Applies ftfy 6's character fixes, in its order. It maps C1 controls to windows-1252, expands Latin ligatures,
+ * normalizes full- and half-width forms, straightens quotes, converts line breaks to LF, replaces lone surrogates with
+ * U+FFFD, and removes terminal escapes and control characters. The single-character fixes are merged into one lookup
+ * table. Immutable.
  */
 final class CharacterRepair {
     private static final char ESCAPE = '\u001B';
@@ -13,10 +14,12 @@ final class CharacterRepair {
 
     /** All of these repairs. */
     static final CharacterRepair ALL = new CharacterRepair(false);
-    /** All but those of wide punctuation and curly quotes; wide letters and digits get the usual width. */
+    /** Keeps full-width punctuation and curly quotes. Full-width letters and digits are still normalized. */
     static final CharacterRepair BUT_PUNCTUATION = new CharacterRepair(true);
 
-    /** What each character becomes; null for itself. Filled in the order of the repairs, each over the last. */
+    /**
+     * The replacement of each character, or null if it is unchanged. Later fixes are applied on top of earlier ones.
+     */
     private final String[] table = new String[0x10000];
 
     private CharacterRepair(boolean keepPunctuation) {
@@ -80,17 +83,17 @@ final class CharacterRepair {
         return out.toString();
     }
 
-    /** Whether {@link #repair} changes the character wherever it stands. */
+    /** Whether {@link #repair} changes the character regardless of context. */
     boolean changes(char c) {
         return table[c] != null;
     }
 
-    /** The windows-1252 character of a byte 80 to 9F; the five unassigned ones stay what they are. */
+    /** The windows-1252 character of a byte from 80 to 9F. The five unassigned bytes are unchanged. */
     static char windows1252(char c1) {
         return SingleByteEncoding.WINDOWS_1252.upperHalf().charAt(c1 - 0x80);
     }
 
-    /** The text with C1 controls as windows-1252; the argument itself when nothing changes. */
+    /** Reinterprets C1 controls as windows-1252. Returns the same instance if nothing changes. */
     static String replaceC1(String text) {
         StringBuilder out = null;
         for (int i = 0; i < text.length(); i++) {
@@ -105,7 +108,7 @@ final class CharacterRepair {
         return out == null ? text : out.toString();
     }
 
-    /** The repaired text; the argument itself when nothing changes. */
+    /** Returns the repaired text, or the same instance if nothing changes. */
     String repair(String text) {
         char[] chars = text.toCharArray();
         int start = 0;
@@ -115,7 +118,8 @@ final class CharacterRepair {
         if (start == chars.length) {
             return text;
         }
-        // Escapes go after the width repair, which can complete one, and before the controls, of which ESC is one.
+        // Remove escapes after the width fix, which can complete an escape, and before control characters, which
+        // include ESC.
         boolean escapes = text.indexOf(ESCAPE, start) >= 0;
         CharBuilder out = new CharBuilder(chars.length + 16);
         out.append(chars, 0, start);
@@ -153,7 +157,7 @@ final class CharacterRepair {
                 : i == 0 || !Character.isHighSurrogate(chars[i - 1]);
     }
 
-    /** Deletes {@code ESC [}, digits and semicolons, a letter. */
+    /** Removes ANSI escapes: {@code ESC [}, then digits and semicolons, then a letter. */
     private static StringBuilder withoutEscapes(String text) {
         StringBuilder out = new StringBuilder(text.length());
         int i = 0;

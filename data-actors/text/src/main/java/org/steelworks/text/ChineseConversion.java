@@ -7,22 +7,23 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * OpenCC's conversion by a phrase and a character dictionary, as one scan: at each position the longest phrase that
- * starts there, else the character's entry, else the character itself. Text from a NUL on is cut off, as OpenCC does.
- * Immutable.
+ * Implements OpenCC's conversion with a phrase and a character dictionary in one pass. At each position it uses the
+ * longest matching phrase, then the character's entry, and otherwise keeps the character. Like OpenCC, it truncates the
+ * text at the first NUL. Immutable.
  */
 public final class ChineseConversion {
     /**
-     * In {@link #single}: {@link #entries} decide, because a phrase may begin here, or the character or its replacement
-     * lies outside the basic plane. No text reaches the table with a NUL, so that can be the mark.
+     * A sentinel in {@link #single} that redirects the lookup to {@link #entries}. It is used if a phrase may start
+     * with the character, or if the character or its replacement is outside the BMP. NUL is free for this, because the
+     * text is truncated there.
      */
     private static final char LOOK_CLOSER = 0;
 
     private final char[] single = new char[0x10000];
-    /** Entries by the first UTF-16 unit, where they are not in {@link #single}; the longest first. */
+    /** The entries that are not in {@link #single}, indexed by their first UTF-16 unit and sorted longest first. */
     private final Entry[][] entries = new Entry[0x10000][];
 
-    /** Both as UTF-16 units. */
+    /** A source string and its replacement, as UTF-16 units. */
     private record Entry(char[] from, char[] to) {
         Entry(String from, String to) {
             this(from.toCharArray(), to.toCharArray());
@@ -30,8 +31,8 @@ public final class ChineseConversion {
     }
 
     /**
-     * @param phrases phrase to replacement
-     * @param characters one code point to its replacement
+     * @param phrases maps phrases to their replacements
+     * @param characters maps single code points to their replacements
      */
     public ChineseConversion(Map<String, String> phrases, Map<String, String> characters) {
         for (int c = 0; c < single.length; c++) {
@@ -65,7 +66,7 @@ public final class ChineseConversion {
         }
     }
 
-    /** The converted text; the argument itself when nothing changes. */
+    /** Returns the converted text, or the same instance if nothing changes. */
     public String convert(String text) {
         char[] chars = text.toCharArray();
         int length = 0;

@@ -19,7 +19,7 @@ public final class CodePointSet {
         return set;
     }
 
-    /** @param pattern of ICU's sets, as {@code "[:L:]"} */
+    /** @param pattern an ICU UnicodeSet pattern, such as {@code "[:L:]"} */
     static CodePointSet matching(String pattern) {
         CodePointSet set = new CodePointSet();
         for (UnicodeSet.EntryRange range : new UnicodeSet(pattern).ranges()) {
@@ -60,7 +60,7 @@ public final class CodePointSet {
         return count;
     }
 
-    /** The text without the characters of the set; the argument itself when there is none. */
+    /** Removes the set's characters from the text. Returns the same instance if there are none. */
     public String deleteFrom(String text) {
         char[] chars = text.toCharArray();
         int length = 0;
@@ -71,7 +71,7 @@ public final class CodePointSet {
                 if (codePoint != c) {
                     i++;
                     if (!contains(codePoint)) {
-                        // only ever to the left
+                        // Compacting in place is safe, because the write index never passes the read index.
                         chars[length++] = c;
                         chars[length++] = chars[i];
                     }

@@ -1,15 +1,15 @@
 package org.steelworks.text;
 
 /**
- * Takes the copyright header off source code: the first C comment if it speaks of copyright, or, where there is no such
- * comment at all, every line at the beginning that is empty or a line comment.
+ * Removes the copyright header from source code. The first C block comment is removed if it contains "copyright". If
+ * there is no block comment, all leading empty lines and line comments are removed.
  */
 public final class CopyrightHeader {
     private static final String WORD = "copyright";
 
     private CopyrightHeader() {}
 
-    /** The text without its header; the argument itself when nothing changes. */
+    /** Returns the text without its header, or the same instance if nothing changes. */
     public static String remove(String text) {
         int open = text.indexOf("/*");
         int close = open < 0 ? -1 : text.indexOf("*/", open + 2);
@@ -49,7 +49,7 @@ public final class CopyrightHeader {
         return false;
     }
 
-    /** As Python's {@code re.IGNORECASE} compares: the dotted capital and the dotless small i are i too. */
+    /** Folds case like Python's {@code re.IGNORECASE}, in which the dotted capital I and the dotless i also match i. */
     private static char folded(char c) {
         if (c >= 'A' && c <= 'Z') {
             return (char) (c + 'a' - 'A');

@@ -1,15 +1,15 @@
 package org.steelworks.text;
 
 /**
- * Replaces what {@code [A-Za-z0-9.\-+_]+@[a-z0-9.\-+_]+\.[a-z]+} matches, from left to right, in one pass without a
- * backtracking engine: each {@code @} is looked at once, its local part reaches back to the last match or {@code @} at
- * most. Immutable.
+ * Replaces email addresses that match {@code [A-Za-z0-9.\-+_]+@[a-z0-9.\-+_]+\.[a-z]+}, from left to right and without
+ * backtracking. Each {@code @} is visited once, and the scan for its local part stops at the previous match or
+ * {@code @}. Immutable.
  *
- * @param replacement put literally where an address was
+ * @param replacement the literal replacement for each address
  */
 public record EmailScanner(String replacement) {
 
-    /** The text without addresses; the argument itself when there is none. */
+    /** Replaces all addresses. Returns the same instance if there are none. */
     public String replace(String text) {
         StringBuilder out = null;
         int copied = 0;

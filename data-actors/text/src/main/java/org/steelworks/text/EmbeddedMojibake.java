@@ -1,10 +1,12 @@
 package org.steelworks.text;
 
 /**
- * Finds, in text that as a whole fits no single encoding, the stretches that read like UTF-8 decoded with one: a lead
- * character and its one to three continuation characters, repeated. The classes are ftfy 6's: what bytes C2 to DF, E0
- * to EF, F0 and F3, and 80 to BF become in the encodings it knows. A stretch does not start behind a character that is
- * itself a likely continuation.
+ * Repairs spans of mojibake in text that as a whole fits no single encoding. A span is a run of misdecoded UTF-8
+ * sequences, each a lead character followed by one to three continuation characters. It cannot start after a likely
+ * continuation character.
+ *
+ * <p>The character classes come from ftfy 6. They are the decodings of bytes C2 to DF, E0 to EF, F0 and F3, and 80 to
+ * BF in its supported encodings.
  */
 final class EmbeddedMojibake {
     private static final int CONTINUATION = 4;
@@ -12,7 +14,10 @@ final class EmbeddedMojibake {
     private static final int LEAD_MASK = 3;
     private static final int TABLE_SIZE = 0x2123;
 
-    /** Per character: how many continuations it leads (0 to 3), and whether it is one. */
+    /**
+     * For each character: the number of continuation characters that must follow it (0 to 3), and its own continuation
+     * flags.
+     */
     private static final byte[] TABLE = new byte[TABLE_SIZE];
 
     private static final String STRICT =
@@ -41,7 +46,7 @@ final class EmbeddedMojibake {
         return c < TABLE_SIZE ? TABLE[c] : 0;
     }
 
-    /** The text with every bad stretch that is shorter than the text repaired; the argument itself if there is none. */
+    /** Repairs each mojibake span that is shorter than the whole text. Returns the same instance if there is none. */
     static String repair(String text) {
         StringBuilder out = null;
         int copied = 0;

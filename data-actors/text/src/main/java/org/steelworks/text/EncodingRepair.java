@@ -6,12 +6,12 @@ package org.steelworks.text;
  * alone.
  */
 final class EncodingRepair {
-    /** Decoding shortens a text, so few passes change it; the bound only makes termination evident. */
+    /** Decoding shortens the text, so few passes are needed. The limit only guarantees termination. */
     private static final int MAX_PASSES = 64;
 
     private EncodingRepair() {}
 
-    /** The repaired text; the argument itself when nothing changes. */
+    /** Returns the repaired text, or the same instance if nothing changes. */
     static String repair(String text) {
         String current = text;
         for (int pass = 0; pass < MAX_PASSES; pass++) {

@@ -3,9 +3,9 @@ package org.steelworks.text;
 import java.util.List;
 import java.util.Set;
 
-/** Elements of HTML, with those of drawings and formulas that stand in it, by what their tags do to the text around them. */
+/** Names of HTML elements, including embedded SVG and MathML, grouped by their effect on the surrounding text. */
 final class HtmlNames {
-    /** All of them. */
+    /** All known elements. */
     static final Set<String> ALL = names(
             """
             a abbr acronym address applet area article aside audio b base basefont bdi bdo bgsound big blink blockquote body br
@@ -21,13 +21,13 @@ final class HtmlNames {
             semantics annotation
             """);
 
-    /** They stand alone, without an end and without attributes. */
+    /** Elements that need neither an end tag nor attributes. */
     static final Set<String> ALONE = names("br hr wbr");
 
-    /** Their end may be left out. */
+    /** Elements whose end tag is optional. */
     static final Set<String> OPEN = names("p li dt dd tr td th");
 
-    /** A line ends before and behind them. */
+    /** Block elements, which have a line break before and after them. */
     static final Set<String> BLOCKS = names(
             """
             address article aside blockquote body br caption center dd details dialog dir div dl dt fieldset figcaption figure
@@ -35,7 +35,7 @@ final class HtmlNames {
             tbody tfoot thead tr ul
             """);
 
-    /** What is in them is no text. */
+    /** Elements whose content is not visible text. */
     static final Set<String> HIDDEN = names("script style template title");
 
     /** Attributes that need no value. */

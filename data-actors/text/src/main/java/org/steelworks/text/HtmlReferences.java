@@ -4,9 +4,9 @@ import java.util.Locale;
 import org.jsoup.nodes.Entities;
 
 /**
- * Decodes HTML character references that end in a semicolon: the names of HTML5, these names in capitals where HTML
- * gives the capitals no meaning of their own, and numbers by the rules of HTML5. Anything else is left as it stands. The
- * table of names is jsoup's copy of HTML5's; all its names, as they are and in capitals, were compared with ftfy 6.3.1.
+ * Decodes HTML character references that end in a semicolon: HTML5 entity names, their uppercase forms unless HTML
+ * defines those separately, and numeric references by HTML5's rules. Anything else is unchanged. The entity table comes
+ * from jsoup, and matches ftfy 6.3.1 for all names and their uppercase forms.
  */
 final class HtmlReferences {
     private static final int LONGEST = 24;
@@ -20,7 +20,7 @@ final class HtmlReferences {
 
     private HtmlReferences() {}
 
-    /** The decoded text; the argument itself when nothing changes. */
+    /** Returns the decoded text, or the same instance if nothing changes. */
     static String decode(String text) {
         StringBuilder out = null;
         int copied = 0;
@@ -58,7 +58,7 @@ final class HtmlReferences {
             return named(text.substring(from, to));
         }
         int codePoint = numeric(text, from + 1, to);
-        // A reference to the semicolon itself stays: the original takes the semicolon for an undecoded rest.
+        // Keep a reference to the semicolon, because ftfy mistakes the result for an undecoded remainder.
         if (codePoint == UNDEFINED || codePoint == ';') {
             return null;
         }

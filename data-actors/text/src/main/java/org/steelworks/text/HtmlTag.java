@@ -3,19 +3,19 @@ package org.steelworks.text;
 import java.util.Locale;
 
 /**
- * A tag that stands in a text, as far as it can be told without its partner.
+ * A candidate HTML tag in plain text, parsed without regard to its matching tag.
  *
- * @param name in small letters
+ * @param name the lowercase element name
  * @param closes whether it is {@code </name>}
- * @param described whether an attribute has a value, which no comparison has
- * @param end place behind its {@code >}
+ * @param described whether an attribute has a value, which rules out a mathematical comparison
+ * @param end the index after its {@code >}
  */
 record HtmlTag(String name, boolean closes, boolean described, int end) {
     private static final int LONGEST_NAME = 20;
     private static final int MOST_ATTRIBUTES = 100;
     private static final int NONE = -1;
 
-    /** The tag of a known element that begins with the {@code <} at a place, or null. */
+    /** Parses the tag whose {@code <} is at index {@code at}. Returns null if it is not a tag of a known element. */
     static HtmlTag at(String text, int at) {
         boolean closes = charAt(text, at + 1) == '/';
         int start = at + (closes ? 2 : 1);
@@ -82,7 +82,7 @@ record HtmlTag(String name, boolean closes, boolean described, int end) {
         return i;
     }
 
-    /** NUL behind the end. */
+    /** Returns NUL past the end of the text. */
     private static char charAt(String text, int at) {
         return at < text.length() ? text.charAt(at) : 0;
     }

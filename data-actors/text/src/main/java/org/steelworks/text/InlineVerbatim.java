@@ -4,7 +4,7 @@ import java.util.BitSet;
 
 /** Marks Markdown's code spans and LaTeX's formulas. Each closing delimiter is searched in one pass over the text. */
 final class InlineVerbatim {
-    /** A delimiter that is not closed within so many characters is ordinary text. */
+    /** A delimiter that is not closed within this many characters is ordinary text. */
     private static final int LONGEST_DISPLAY = 4000;
 
     private static final int LONGEST_INLINE = 400;
@@ -68,7 +68,10 @@ final class InlineVerbatim {
         return LineShape.isAlphanumeric(at(i - 1)) ? -1 : end;
     }
 
-    /** Pandoc's rule tells a formula from two prices: no blank inside either sign, and no digit after the second. */
+    /**
+     * Pandoc's rule distinguishes a formula from two prices: no space on the inner side of either dollar sign, and no
+     * digit after the second.
+     */
     private int dollars(int i, int run) {
         if (run > 1) {
             int end = run == 2 ? display(Closer.DOLLARS, i + run) : -1;

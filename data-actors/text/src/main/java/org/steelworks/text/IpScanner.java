@@ -6,14 +6,12 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Replaces IPv4 addresses and full IPv6 addresses, wherever they stand: no boundary is asked for, so digits around an
- * address stay. One pass: the pattern is tried only at digits before a dot or colon. Immutable.
+ * Replaces IPv4 addresses and unabbreviated IPv6 addresses in one pass. The pattern is only tried at digits before a
+ * dot or colon. By default no word boundary is required, so digits around an address remain. Immutable.
  *
- * <p>When careful, an address is no part of a longer number or word, and one of an IPv4 address' four numbers has three
- * digits: {@code 4.1.2.3} numbers a section and {@code 17.4.1.2} a version more often than a machine.
- *
- * @param replacement put literally where an address was
- * @param careful as above
+ * @param replacement the literal replacement for each address
+ * @param careful whether to ignore matches inside a longer number or word, and IPv4 matches without a three-digit
+ *     octet. {@code 4.1.2.3} and {@code 17.4.1.2} are more often section or version numbers
  */
 public record IpScanner(String replacement, boolean careful) {
     private static final String OCTET = "(?:1[0-9][0-9]|2[0-4][0-9]|25[0-5]|[1-9][0-9]|[0-9])";
@@ -27,7 +25,7 @@ public record IpScanner(String replacement, boolean careful) {
 
     private static final int LONG_NUMBER = 3;
 
-    /** The text without addresses; the argument itself when there is none. */
+    /** Replaces all addresses. Returns the same instance if there are none. */
     public String replace(String text) {
         char[] chars = text.toCharArray();
         Matcher matcher = null;
@@ -62,7 +60,7 @@ public record IpScanner(String replacement, boolean careful) {
         return apart && !goesOn && (mark == ':' || hasLongNumber(text, start, end));
     }
 
-    /** Whether the mark stands at a place, and at the next one what it would join to the address. */
+    /** Whether the separator is at index {@code at}, and the character at {@code next} would extend the address. */
     private static boolean isLink(String text, char mark, int at, int next) {
         return Math.min(at, next) >= 0
                 && Math.max(at, next) < text.length()
@@ -79,7 +77,7 @@ public record IpScanner(String replacement, boolean careful) {
         return digits == LONG_NUMBER;
     }
 
-    /** The next dot or colon with a digit of either base before and behind it; -1 if there is none. */
+    /** The index of the next dot or colon between two decimal or hexadecimal digits, or -1. */
     private static int nextMark(char[] chars, int from) {
         for (int i = from; i + 1 < chars.length; i++) {
             char c = chars[i];
@@ -92,7 +90,7 @@ public record IpScanner(String replacement, boolean careful) {
         return -1;
     }
 
-    /** Where the one to four digits before a mark begin, at {@code least} at the earliest. */
+    /** The start of the one to four digits before a separator, but not before {@code least}. */
     private static int groupStart(String text, int mark, int least) {
         int start = mark;
         for (int digits = 0; digits < GROUP_DIGITS && start > least; digits++) {

@@ -2,7 +2,7 @@ package org.steelworks.text;
 
 import java.util.List;
 
-/** What one line looks like without its neighbours: a sentence, code, a table row or a horizontal rule. */
+/** Classifies a single line, without context, as a sentence, code, a table row or a horizontal rule. */
 final class LineShape {
     /** A longer line is a paragraph or minified output, even if it contains an equation or ends with a brace. */
     private static final int LONGEST_CODE = 300;
@@ -114,7 +114,7 @@ final class LineShape {
         }
     }
 
-    /** A sign between blanks or between numbers. Those of a web address and of an HTML attribute are neither. */
+    /** Whether an equals sign is between spaces or between numbers. This excludes those in URLs and HTML attributes. */
     private boolean isEquation(int i, char before, char after) {
         if (after == ' ') {
             return before == ' ' || ("=!<>+-*/:".indexOf(before) >= 0 && at(i - 2) == ' ');

@@ -1,16 +1,18 @@
 package org.steelworks.text;
 
 /**
- * Replaces web links as Data-Juicer's link pattern finds them: at a word border a head ({@code scheme:/}, {@code www.}
- * or {@code host.tld/}), a body of plain characters and parenthesised groups, and a closing character or group. The
- * leftmost match wins, and of one start the greedy one, as in a backtracking engine; but every step is decided by
- * looking ahead, so time is linear and the stack flat whatever the text. Immutable.
+ * Replaces the URLs that Data-Juicer's link pattern matches. A URL starts at a word boundary with a head
+ * ({@code scheme:/}, {@code www.} or {@code host.tld/}), continues with plain characters and parenthesized groups, and
+ * ends with a closing character or group.
  *
- * @param replacement put literally where a link was
+ * <p>Matching is leftmost and greedy, as in a regex engine, but uses lookahead instead of backtracking. It needs linear
+ * time and constant stack space. Immutable.
+ *
+ * @param replacement the literal replacement for each link
  */
 public record LinkScanner(String replacement) {
 
-    /** The text without links; the argument itself when there is none. */
+    /** Replaces all links. Returns the same instance if there are none. */
     public String replace(String text) {
         char[] chars = text.toCharArray();
         LinkSearch search = new LinkSearch(chars);

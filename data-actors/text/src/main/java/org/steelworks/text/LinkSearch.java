@@ -1,9 +1,11 @@
 package org.steelworks.text;
 
 /**
- * The matches of one text, in order. A chain is the longest sequence of units from a head's end on, a unit being one
- * plain character or one group: the link ends behind the last unit that may close it and is not the first. Chain and
- * runs are remembered, because neighbouring starts share them. For one thread.
+ * Iterates over the links in one text, for {@link LinkScanner}. Not thread-safe.
+ *
+ * <p>A unit is one plain character or one parenthesized group. A chain is the longest sequence of units after a link's
+ * head. The link ends after the last unit that is a valid closing unit and is not the first. Chains and character runs
+ * are cached, because adjacent start positions share them.
  */
 final class LinkSearch {
     private static final String NOT_CLOSING = "`!()[]{};:'\".,<>?\u00AB\u00BB\u201C\u201D\u2018\u2019";
@@ -13,7 +15,7 @@ final class LinkSearch {
     private int start;
     private int end;
 
-    /** What a head may have at its end: none that is looked for ends before. */
+    /** The index found by {@link #findAnchor}. No remaining link head can end before it. */
     private int anchor = -1;
 
     private int wordRunEnd;
@@ -47,8 +49,8 @@ final class LinkSearch {
     }
 
     /**
-     * Looks, from a place on, for what no head is without: a colon and a character that may follow it, {@code www}, or a
-     * letter and a slash.
+     * Finds the next anchor, of which every link head contains one: a colon with a valid following character,
+     * {@code www}, or a letter and a slash.
      */
     private boolean findAnchor(int from) {
         for (int i = from; i < length; i++) {
@@ -68,7 +70,10 @@ final class LinkSearch {
         return false;
     }
 
-    /** The first place, from {@code least} on, with nothing up to the anchor that no head has. */
+    /**
+     * Scans back from the anchor over valid head characters, and returns the earliest possible start that is not before
+     * {@code least}.
+     */
     private int firstStart(int least) {
         int first = anchor;
         while (first > least) {
@@ -89,7 +94,7 @@ final class LinkSearch {
         return end;
     }
 
-    /** No border lies inside a run of ASCII letters and digits. */
+    /** Skips a run of ASCII letters and digits, which cannot contain a word boundary. */
     private int afterWord(int from) {
         int at = from + 1;
         if (PythonCharacters.isAsciiLetterOrDigit(text[from])) {
@@ -179,8 +184,8 @@ final class LinkSearch {
     }
 
     /**
-     * {@code [a-z0-9.\-]+[.][a-z]{2,4}/} then body and closing. The slash can only stand behind the whole run of host
-     * characters, and the dot can only be the run's last.
+     * {@code [a-z0-9.\-]+[.][a-z]{2,4}/} then body and closing. The slash must follow the whole run of host characters,
+     * and the dot must be the last dot of that run.
      */
     private int matchHost(int at) {
         if (hostRunEnd <= at) {
@@ -203,8 +208,8 @@ final class LinkSearch {
     }
 
     /**
-     * End of the link whose body begins at {@code body}, a unit border of the chain from {@code from}; -1 if it has no
-     * closing unit behind the body's first.
+     * Returns the end of the link whose body starts at {@code body}, or -1 if no closing unit follows the body's first
+     * unit. {@code body} must be a unit boundary in the chain that starts at {@code from}.
      */
     private int closing(int from, int body) {
         if (chainFrom != from) {

@@ -4,21 +4,22 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * Replaces LaTeX macros without arguments by their definitions. All {@code \newcommand} definitions count before all
- * {@code \def}; a later definition of a name replaces the value of the earlier in its place. Macros are expanded one
- * after the other over the whole text, their definitions included. A text whose macros would cost more than a fixed number of
- * passes, or make it many times longer, is refused: definitions of definitions can double a text with every line.
+ * Expands LaTeX macros that have no arguments. All {@code \newcommand} definitions are collected before any
+ * {@code \def}. A redefinition replaces the value but keeps the macro's position in the order. Each macro is then
+ * expanded in turn over the whole text, including the definitions.
+ *
+ * <p>Nested definitions can double the text with every line, so work and output size are limited.
  */
 public final class MacroExpansion {
     private static final String COMMAND = "\\newcommand";
     private static final String DEFINITION = "\\def";
 
-    /** Times that all of a text may be read; a short text may be read more often. */
+    /** The work limit, in passes over the whole text. Short texts get {@link #LEAST_WORK} instead. */
     private static final int PASSES = 1024;
 
     private static final long LEAST_WORK = 1 << 26;
 
-    /** Times its length that a text may get; a short text may get longer. */
+    /** The output limit, as a multiple of the input length. Short texts get {@link #LEAST_LENGTH} instead. */
     private static final int GROWTH = 16;
 
     private static final int LEAST_LENGTH = 1 << 20;
@@ -26,9 +27,9 @@ public final class MacroExpansion {
     private MacroExpansion() {}
 
     /**
-     * The expanded text; the argument itself when nothing changes.
+     * Returns the expanded text, or the same instance if nothing changes.
      *
-     * @throws IllegalArgumentException where expanding would take too long or too much memory
+     * @throws IllegalArgumentException if expansion would exceed the work or size limit
      */
     public static String expand(String text) {
         Map<String, String> macros = new LinkedHashMap<>();
@@ -59,7 +60,7 @@ public final class MacroExpansion {
                     ? -1
                     : keyword.equals(COMMAND) ? behind(text, nameEnd, '}') : PythonText.skipSpace(text, nameEnd);
             int valueStart = behind(text, open, '{');
-            // many definitions may stand in one long line, whose end is looked for once
+            // Cache the end of the line, because one long line may contain many definitions.
             if (valueStart >= 0 && (valueStart < lineFrom || valueStart > lineEnd)) {
                 int feed = text.indexOf('\n', valueStart);
                 lineFrom = valueStart;
@@ -75,14 +76,14 @@ public final class MacroExpansion {
         }
     }
 
-    /** Behind the opening brace of a definition, which a star may precede; -1 if there is none. */
+    /** The index after a definition's optional star and opening brace, or -1 if there is no brace. */
     private static int commandName(String text, int at) {
         int brace = at + COMMAND.length();
         int star = behind(text, brace, '*');
         return behind(text, star < 0 ? brace : star, '{');
     }
 
-    /** The place behind a character, if that stands there, else -1. */
+    /** Returns {@code at + 1} if {@code c} is at that index, and otherwise -1. */
     private static int behind(String text, int at, char c) {
         return at >= 0 && at < text.length() && text.charAt(at) == c ? at + 1 : -1;
     }
@@ -97,7 +98,10 @@ public final class MacroExpansion {
         return end > first ? end : -1;
     }
 
-    /** A name counts where no letter or digit follows; at the end of the text it does not. */
+    /**
+     * Replaces each occurrence of the name that is followed by a non-alphanumeric character. An occurrence at the very
+     * end of the text is kept.
+     */
     private static String replace(String text, String name, String value, int longest) {
         StringBuilder out = null;
         int copied = 0;

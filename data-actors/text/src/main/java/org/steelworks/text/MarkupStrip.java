@@ -4,10 +4,11 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Takes HTML's mark-up out of a text and nothing else. A {@code <} begins a tag where a known element's name follows, and
- * besides an attribute with a value stands in it, or the element's end comes later, or it needs none: {@code i<n}, {@code a<b}
- * and {@code List<String>} stay. Scripts and styles go with their tags; paragraphs, items and rows begin a line. Character
- * references are decoded where there was a tag. Time is linear in the text.
+ * Removes HTML markup but keeps lookalikes such as {@code i<n}, {@code a<b} and {@code List<String>}. An opening tag
+ * must name a known element, and must have an attribute value, have a later end tag, or need no end tag.
+ *
+ * <p>Scripts and styles are removed with their content. Paragraphs, list items and rows start a new line. Character
+ * references are decoded only if the text contained markup. Runs in linear time.
  */
 public final class MarkupStrip {
     private static final String COMMENT = "<!--";
@@ -18,7 +19,7 @@ public final class MarkupStrip {
     private final Map<String, Integer> lastEnds = new HashMap<>();
     private final int lastCommentEnd;
     private final StringBuilder out;
-    /** What has to stand before the next text: nothing, a blank, or a line end. */
+    /** The separator to write before the next text: 0 for none, a space or a line feed. */
     private char border;
 
     private boolean item;
@@ -35,7 +36,7 @@ public final class MarkupStrip {
         }
     }
 
-    /** The text without mark-up; the argument itself where there is none. */
+    /** Returns the text without markup, or the same instance if there is none. */
     public static String strip(String text) {
         return text.indexOf('<') < 0 ? text : new MarkupStrip(text).run();
     }
@@ -59,7 +60,10 @@ public final class MarkupStrip {
         return stripped.equals(text) ? text : stripped;
     }
 
-    /** Copies the text before the mark-up at a place and answers where the mark-up ends; the place itself where none is. */
+    /**
+     * If markup starts at {@code at}, copies the preceding text and returns the markup's end. Otherwise returns
+     * {@code at}.
+     */
     private int behindMarkup(int at, int copied) {
         if (text.startsWith(COMMENT, at) && lastCommentEnd >= at + COMMENT.length()) {
             add(copied, at);
@@ -121,7 +125,7 @@ public final class MarkupStrip {
         }
     }
 
-    /** Appends a part of the text; blanks alone beside a border are the source's layout. */
+    /** Appends a range of the text. Whitespace after a pending separator is only source formatting, and is dropped. */
     private void add(int from, int to) {
         int start = from;
         while (start < to && text.charAt(start) <= ' ') {

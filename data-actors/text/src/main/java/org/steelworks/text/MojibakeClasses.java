@@ -1,8 +1,7 @@
 package org.steelworks.text;
 
 /**
- * The classes of characters by which text decoded with a wrong encoding betrays itself, as ftfy 6 groups them; one bit
- * each, a character may have several.
+ * The character classes that ftfy 6 uses to detect mojibake. Each class is one bit, and a character can be in several.
  */
 final class MojibakeClasses {
     static final int COMMON = 1;
@@ -55,7 +54,7 @@ final class MojibakeClasses {
         CharRanges.each(ranges, c -> TABLE[c] |= bit);
     }
 
-    /** The bits of {@code c}; 0 for ASCII and for what no mojibake consists of. */
+    /** The class bits of {@code c}. They are 0 for ASCII and other characters that do not occur in mojibake. */
     static int of(char c) {
         if (c < TABLE_SIZE) {
             return TABLE[c];

@@ -16,11 +16,11 @@ import static org.steelworks.text.MojibakeClasses.UPPER_ACCENTED;
 import static org.steelworks.text.MojibakeClasses.UPPER_COMMON;
 
 /**
- * Whether text looks as if it had been decoded with the wrong encoding: ftfy 6's badness heuristic, a list of unlikely
- * neighbours, evaluated in one pass over the characters that have a class.
+ * Detects text that was decoded with the wrong encoding. It evaluates ftfy 6's badness heuristic, a list of unlikely
+ * character sequences, in one pass.
  */
 final class MojibakeRule {
-    /** Without one of these (or {@link #isRareSuspect}) nothing is bad. */
+    /** Mojibake always contains a character of these classes, or one that matches {@link #isRareSuspect}. */
     private static final int SUSPECT =
             C1 | BAD | LAW | CURRENCY | START | END | NUMERIC | BOX | UPPER_ACCENTED | LOWER_ACCENTED;
 
@@ -32,7 +32,7 @@ final class MojibakeRule {
 
     private MojibakeRule() {}
 
-    /** Whether a text with this character can be bad at all. */
+    /** Whether this character can indicate mojibake. */
     static boolean isSuspect(char c) {
         return (MojibakeClasses.of(c) & SUSPECT) != 0 || isRareSuspect(c);
     }
@@ -45,7 +45,7 @@ final class MojibakeRule {
         return isBad(text, 0, text.length());
     }
 
-    /** Whether {@code text[from, to)}, taken as a text of its own, is bad. */
+    /** Whether {@code text[from, to)} looks like mojibake, ignoring the surrounding text. */
     static boolean isBad(String text, int from, int to) {
         for (int i = from; i < to; i++) {
             char c = text.charAt(i);
@@ -128,7 +128,7 @@ final class MojibakeRule {
                 || ((own & ACCENTED) != 0 && isPythonWord(text, i + 2, to));
     }
 
-    /** An A with tilde or circumflex that stands where a byte C3 or C2 would. */
+    /** Detects an isolated Ã or Â that is probably a misdecoded lead byte C3 or C2. */
     private static boolean isLonelyA(String text, int from, int i, int before) {
         char c = text.charAt(i);
         char next = text.charAt(i + 1);
@@ -148,7 +148,7 @@ final class MojibakeRule {
                 && (next == ' ' || (MojibakeClasses.of(next) & (START | END)) != 0);
     }
 
-    /** The rules that name single letters. */
+    /** The rules for specific characters rather than classes. */
     private static boolean isBadSpelling(String text, int to, int i) {
         char next = text.charAt(i + 1);
         return switch (text.charAt(i)) {

@@ -3,8 +3,8 @@ package org.steelworks.text;
 import java.util.Arrays;
 
 /**
- * Numbers texts from 0 in the order in which they come first; equal texts have one number. Keeps copies of them in one array
- * and makes no object of each. Not thread-safe.
+ * Interns strings to dense IDs, starting at 0 in order of first appearance. All strings are copied into one array, so
+ * no object is allocated per string. Not thread-safe.
  */
 public final class Numbering {
     /** Odd, about 2^64 divided by the golden ratio. */
@@ -15,22 +15,22 @@ public final class Numbering {
     private char[] kept;
     private int[] ends = new int[LEAST_SLOTS / 2];
     private long[] hashes = new long[LEAST_SLOTS / 2];
-    /** Number of a text plus one at the place that its hash says, or behind it; 0 is free. At most half are used. */
+    /** A linear-probing hash table of IDs plus one, in which 0 marks a free slot. It is at most half full. */
     private int[] slots = new int[LEAST_SLOTS];
 
     private int size;
 
-    /** @param characters of all different texts, as a guess */
+    /** @param characters the estimated total length of all distinct strings */
     public Numbering(int characters) {
         kept = new char[characters];
     }
 
-    /** How many different texts there were. */
+    /** The number of distinct strings. */
     public int size() {
         return size;
     }
 
-    /** The number of {@code characters[from, to)}; the size before the call where it is new. */
+    /** Returns the ID of {@code characters[from, to)}. A new string gets the next unused ID. */
     public int of(char[] characters, int from, int to) {
         long hash = (long) to - from;
         for (int i = from; i < to; i++) {
@@ -77,7 +77,7 @@ public final class Numbering {
         }
     }
 
-    /** Doubles the slots. */
+    /** Doubles the hash table. */
     private void spread() {
         slots = new int[2 * slots.length];
         int mask = slots.length - 1;

@@ -11,7 +11,7 @@ public final class PythonCharacters {
     /** Code points that came after Unicode 14. */
     static final CodePointSet AFTER_UNICODE_14 = CodePointSet.matching("[[:^Cn:]-[:age=14.0:]]");
 
-    /** Code points that {@code str.lower()} changes, alone or in some place. */
+    /** Code points that {@code str.lower()} may change, depending on context. */
     static final CodePointSet LOWERED = CodePointSet.matching("[[:Changes_When_Lowercased:][:Uppercase:]]");
 
     /** {@code str.isalnum()} of one code point: categories L and N of Unicode 14. */

@@ -2,9 +2,9 @@ package org.steelworks.text;
 
 import java.math.BigInteger;
 
-/** Which strings Python's {@code int} takes for a decimal number, and what it makes of them. */
+/** Parses decimal integers with the same syntax as Python's {@code int}. */
 public final class PythonInteger {
-    /** Python refuses longer ones. */
+    /** Python rejects longer numbers. */
     private static final int MOST_DIGITS = 4300;
 
     private PythonInteger() {}
@@ -15,7 +15,10 @@ public final class PythonInteger {
         return digits != null && new BigInteger(digits).compareTo(BigInteger.valueOf(least)) >= 0;
     }
 
-    /** Sign and ASCII digits; null where {@code text} is no integer. Digits of any script count, single _ between them too. */
+    /**
+     * Normalizes an integer to a sign and ASCII digits, or returns null if it is invalid. Accepts digits of any script,
+     * and single underscores between digits.
+     */
     private static String digits(String text) {
         StringBuilder digits = new StringBuilder();
         int start = !text.isEmpty() && (text.charAt(0) == '+' || text.charAt(0) == '-') ? 1 : 0;

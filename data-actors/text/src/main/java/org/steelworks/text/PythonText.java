@@ -3,7 +3,7 @@ package org.steelworks.text;
 import com.ibm.icu.lang.UCharacter;
 import com.ibm.icu.util.ULocale;
 
-/** Methods of Python's {@code str} that Data-Juicer's operators and chat templates use, with their results. */
+/** Exact ports of the Python {@code str} methods that Data-Juicer's operators and chat templates use. */
 public final class PythonText {
     private PythonText() {}
 
@@ -22,7 +22,7 @@ public final class PythonText {
         if (ascii) {
             return lowerAscii(text);
         }
-        // what came after Unicode 14 has no case there, nor does it count for the sigma beside it
+        // Characters newer than Unicode 14 are caseless in the reference, including for the final-sigma rule.
         StringBuilder out = new StringBuilder(text.length());
         int from = 0;
         for (int i = 0; i < text.length(); ) {
@@ -83,10 +83,10 @@ public final class PythonText {
     }
 
     /**
-     * The lines of {@code str.splitlines()}.
+     * Statistics of {@code str.splitlines()}.
      *
-     * @param count of the lines
-     * @param longest length of the longest, terminators left out; code points
+     * @param count the number of lines
+     * @param longest the length of the longest line in code points, without its terminator
      */
     public record Lines(int count, int longest) {}
 

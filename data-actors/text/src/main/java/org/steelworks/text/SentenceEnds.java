@@ -1,22 +1,23 @@
 package org.steelworks.text;
 
 /**
- * Cuts a line into sentences where a reader would, and rather too seldom than too often: what is left together is never taken
- * for a repetition of half of it. A Chinese mark always ends a sentence. An ASCII mark does before a blank, a Chinese
- * character or the end, so {@code 2.5}, {@code www.a.org} and {@code 4.1.2} stay whole; a full stop does not before a small
- * letter or a digit ({@code approx. 2}), nor behind a single letter or a short word with a capital ({@code Dr. Li}). Closing quotes and brackets
- * belong to the sentence that they close.
+ * Splits a line into sentences conservatively, because a wrong split can make a fragment look like a repeated sentence.
+ *
+ * <p>Chinese end punctuation always ends a sentence. ASCII punctuation does so only before whitespace, a Chinese
+ * character or the end of the line, which keeps {@code 2.5}, {@code www.a.org} and {@code 4.1.2} intact. A period does
+ * not end a sentence before a lowercase letter or digit ({@code approx. 2}), or after a single letter or short
+ * capitalized word ({@code Dr. Li}). Closing quotes and brackets stay with the preceding sentence.
  */
 public final class SentenceEnds {
     private static final String CHINESE = "\u3002\uFF01\uFF1F\u2026";
     private static final String ASCII = ".!?";
     private static final String CLOSING = "\"')]}\u2019\u201D\u300D\u300F\u300B\uFF09\u3011";
-    /** Letters of a title or an abbreviation such as {@code Prof}. */
+    /** The maximum length of a title or abbreviation such as {@code Prof}. */
     private static final int SHORT_WORD = 4;
 
     private SentenceEnds() {}
 
-    /** @param line the characters of {@code [from, to)}, none a line feed */
+    /** Passes each sentence of {@code line[from, to)} to the sink. The range must not contain a line feed. */
     public static void each(char[] line, int from, int to, SentenceSplitter.Sink sink) {
         int start = from;
         int i = from;
@@ -58,7 +59,10 @@ public final class SentenceEnds {
         return ASCII.indexOf(c) >= 0 || CHINESE.indexOf(c) >= 0;
     }
 
-    /** Whether the ASCII marks from {@code mark} on end a sentence, whose next one would begin at {@code next}. */
+    /**
+     * Whether the ASCII punctuation at {@code mark} ends a sentence. The following sentence would start at
+     * {@code next}.
+     */
     private static boolean ends(char[] line, int from, int to, int mark, int next, boolean stop) {
         if (Unicode13.IDEOGRAPHS.contains(line[next])) {
             return true;

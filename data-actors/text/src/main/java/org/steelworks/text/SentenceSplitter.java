@@ -1,13 +1,13 @@
 package org.steelworks.text;
 
 /**
- * Cuts a line into sentences as Data-Juicer does: four rules, one after the other, put a line feed behind an end of
- * sentence unless a closing quotation mark follows. The character behind is consumed with it, so that of two ends side
- * by side the second is seen by a later rule only.
+ * Splits a line into sentences as Data-Juicer does. Four successive rules insert a line feed after sentence-ending
+ * punctuation, unless a closing quote follows. Each match also consumes the next character, so the second of two
+ * adjacent marks can only match a later rule.
  */
 public final class SentenceSplitter {
     private static final String ENDS = ".\u3002!\uFF01\uFF1F?";
-    /** The original's class for an end before a quotation mark holds the marks of its repetitions too. */
+    /** Data-Juicer puts its regex quantifiers inside this character class, so they match literally. */
     private static final String ENDS_BEFORE_QUOTE = ENDS + "{6}\u20262";
 
     private static final byte END = 1;
@@ -24,18 +24,18 @@ public final class SentenceSplitter {
 
     private SentenceSplitter() {}
 
-    /** Takes the sentences of a line one after the other; together they are the line. */
+    /** Receives the sentences of a line in order. Their concatenation is the whole line. */
     public interface Sink {
         /** A sentence: the characters of {@code [from, to)}. */
         void accept(char[] characters, int from, int to);
     }
 
-    /** Length of an end of sentence at a place, or 0. */
+    /** Returns the length of the sentence terminator at an index, or 0. */
     private interface End {
         int length(CharSequence text, int at);
     }
 
-    /** @param line the characters of {@code [from, to)}, none a line feed */
+    /** Passes each sentence of {@code line[from, to)} to the sink. The range must not contain a line feed. */
     public static void each(char[] line, int from, int to, Sink sink) {
         int marks = 0;
         int dots = 0;

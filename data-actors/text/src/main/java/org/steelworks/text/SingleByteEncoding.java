@@ -6,9 +6,9 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * The single-byte encodings that UTF-8 is most often mistaken for, in the order in which they are tried. ASCII is
- * itself in all of them. In a <em>sloppy</em> one a byte without a character stands for the C1 control of its number,
- * and byte 1A stands for U+FFFD, so that text which already lost bytes can still be encoded.
+ * The single-byte encodings that UTF-8 is most often mistaken for, in the order in which they are tried. All extend
+ * ASCII. A <em>sloppy</em> encoding (ftfy's term) maps each unassigned byte to the code point with the same value. It
+ * also maps byte 1A to U+FFFD, so that text that has already lost bytes can still be encoded.
  */
 enum SingleByteEncoding {
     LATIN_1("ISO-8859-1", false),
@@ -88,7 +88,7 @@ enum SingleByteEncoding {
         return mask;
     }
 
-    /** The bytes of a text all of whose characters this encoding has. */
+    /** Encodes a text, which must contain only characters of this encoding. */
     byte[] encode(String text) {
         if (this == LATIN_1) {
             return text.getBytes(StandardCharsets.ISO_8859_1);

@@ -1,9 +1,9 @@
 package org.steelworks.text;
 
 /**
- * The characters that Data-Juicer counts as special and strips off words: ASCII punctuation, digits and white space, a
- * list of its own, and the single code points of the emoji list 2.2.0. Its list holds some letters too, such as 4E00,
- * 4E0A, 58EB and four kana.
+ * The characters that Data-Juicer treats as special and strips from words: ASCII punctuation, digits and whitespace, a
+ * custom list, and the single code points of emoji 2.2.0. The custom list includes some letters, such as U+4E00,
+ * U+4E0A, U+58EB and four kana.
  */
 public final class SpecialCharacters {
     public static final CodePointSet ALL = CodePointSet.of(

@@ -4,19 +4,15 @@ import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 
-/** Bytes to text, with damage refused rather than replaced. */
+/** Decodes UTF-8, and rejects invalid bytes instead of replacing them. */
 public final class StrictUtf8 {
     private static final char REPLACEMENT = '\uFFFD';
 
     private StrictUtf8() {}
 
-    /**
-     * The text.
-     *
-     * @throws CharacterCodingException where the bytes are no UTF-8
-     */
+    /** @throws CharacterCodingException if the bytes are not valid UTF-8 */
     public static String decode(byte[] bytes) throws CharacterCodingException {
-        // Strings are made many times faster than decoders decode, and with a mark where bytes were no text.
+        // The String constructor is much faster than a decoder, and marks invalid bytes with U+FFFD.
         String text = new String(bytes, StandardCharsets.UTF_8);
         return text.indexOf(REPLACEMENT) < 0 ? text : checked(bytes);
     }

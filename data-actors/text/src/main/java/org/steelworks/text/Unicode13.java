@@ -3,8 +3,8 @@ package org.steelworks.text;
 import com.ibm.icu.text.UnicodeSet;
 
 /**
- * The character classes of Java 17, which has Unicode 13. Each newer Java knows more characters, so cleaning uses these instead
- * of {@link Character} and gives the same output on all.
+ * The character classes of Java 17 (Unicode 13). Newer Java versions add characters, so preprocessing uses these
+ * instead of {@link Character} to get the same output on every version.
  */
 public final class Unicode13 {
     private static final String DIGIT = "[[:Nd:]&[:age=13.0:]]";

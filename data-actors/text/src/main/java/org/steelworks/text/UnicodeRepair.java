@@ -5,9 +5,11 @@ import com.ibm.icu.text.Normalizer2;
 import com.ibm.icu.text.UnicodeSet;
 
 /**
- * Repairs what went wrong with a text on its way through encodings, mark-up and fonts: the result of ftfy 6's
- * {@code fix_text} with default options and a chosen normalization. Works line by line; from the first line with a
- * {@code <} on, character references are taken to be meant. Immutable.
+ * Repairs mojibake, HTML entities and typographic variants. The result matches ftfy 6's {@code fix_text} with default
+ * options and the chosen normalization form.
+ *
+ * <p>It works line by line. From the first line with a {@code <} onward, the text is assumed to be HTML and character
+ * references are kept. Immutable.
  */
 public final class UnicodeRepair {
     /** The normalization forms of Unicode. */
@@ -21,7 +23,7 @@ public final class UnicodeRepair {
     /** A longer line is repaired in pieces of this many code points. */
     static final int LONGEST_SEGMENT = 1_000_000;
 
-    /** A segment that still changes after so many passes (references to references and so on) stays as it then is. */
+    /** The limit on passes over a segment that keeps changing, for example because of nested character references. */
     static final int MAX_PASSES = 256;
 
     private static final int CHANGES = 1;
@@ -35,13 +37,12 @@ public final class UnicodeRepair {
     private final byte[] marks = new byte[0x10000];
 
     /**
-     * The same with ftfy's options {@code fix_character_width} and {@code uncurl_quotes} off for punctuation.
-     *
-     * @param keepPunctuation whether wide punctuation and curly quotes stay, as Chinese text has them
+     * @param keepPunctuation whether to keep full-width punctuation and curly quotes, which Chinese text uses. This
+     *     disables ftfy's {@code fix_character_width} and {@code uncurl_quotes} for punctuation
      */
     public UnicodeRepair(Form form, boolean keepPunctuation) {
         characters = keepPunctuation ? CharacterRepair.BUT_PUNCTUATION : CharacterRepair.ALL;
-        // Characters younger than Unicode 14, the version of the reference results, stay as they are.
+        // The reference outputs use Unicode 14, so newer characters are not normalized.
         normalizer = new FilteredNormalizer2(base(form), new UnicodeSet("[:age=14.0:]").freeze());
         for (int c = 0; c < marks.length; c++) {
             marks[c] = (byte) marksOf((char) c);
@@ -53,7 +54,7 @@ public final class UnicodeRepair {
         });
     }
 
-    /** What may not be normalized, alone or beside others; all else is, whatever stands beside it. */
+    /** The characters that may need normalization, depending on context. Text without them is always normalized. */
     static Iterable<UnicodeSet.EntryRange> unsettled(Form form) {
         return new UnicodeSet("[[:Cs:][[:age=14.0:]&[[:^ccc=0:][:^%s_QC=Yes:]]]]".formatted(form)).ranges();
     }
@@ -81,7 +82,7 @@ public final class UnicodeRepair {
         return bits;
     }
 
-    /** The repaired text; the argument itself when nothing changes. */
+    /** Returns the repaired text, or the same instance if nothing changes. */
     public String repair(String text) {
         char[] chars = text.toCharArray();
         if ((marks(chars, 0, chars.length) & ~MARKUP) == 0) {

@@ -8,7 +8,9 @@ import java.util.BitSet;
  * parts count, because its indentation and scripts belong to the markup. Time is linear in the text.
  */
 public final class Verbatim {
-    /** In a source file, at least one line in so many is a statement. The others are comments or merely indented. */
+    /**
+     * A source file has at least one statement per this many lines. The other lines are comments or merely indented.
+     */
     private static final int LINES_PER_STATEMENT = 5;
 
     private static final int LEAST_STATEMENTS = 3;

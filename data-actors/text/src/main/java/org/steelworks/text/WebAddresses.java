@@ -3,20 +3,19 @@ package org.steelworks.text;
 import java.util.List;
 
 /**
- * Replaces addresses of the web: {@code scheme://} of a known scheme, or {@code www.}, and the ASCII characters behind it. The
- * text around an address stays: what follows in Chinese, and a mark or closing bracket at its end that belongs to the sentence.
- * One pass. Immutable.
+ * Replaces URLs in one pass. A URL is a known {@code scheme://} or {@code www.}, followed by ASCII characters. Adjacent
+ * Chinese text, trailing punctuation and unmatched closing parentheses are kept. Immutable.
  *
- * @param replacement put literally where an address was
+ * @param replacement the literal replacement for each URL
  */
 public record WebAddresses(String replacement) {
     private static final List<String> HEADS = List.of("https://", "http://", "ftp://", "ftps://", "file://", "www.");
-    /** Ends an address. */
+    /** Characters that terminate a URL. */
     private static final String BORDERS = "<>\"`{}|\\^";
-    /** Ends a sentence that an address ends. */
+    /** Punctuation that belongs to the sentence if it is at the end of a URL. */
     private static final String MARKS = ".,;:!?'*_";
 
-    /** The text without addresses; the argument itself when there is none. */
+    /** Replaces all URLs. Returns the same instance if there are none. */
     public String replace(String text) {
         StringBuilder out = null;
         int copied = 0;
@@ -33,7 +32,7 @@ public record WebAddresses(String replacement) {
         return out == null ? text : out.append(text, copied, text.length()).toString();
     }
 
-    /** Length of what an address begins with there, or 0. */
+    /** The length of the URL prefix at this index, or 0. */
     private static int head(String text, int at) {
         char c = text.charAt(at);
         boolean maybe = c < 0x80 && "hfwHFW".indexOf(c) >= 0;
@@ -48,7 +47,7 @@ public record WebAddresses(String replacement) {
         return 0;
     }
 
-    /** Behind the address that begins at {@code start} and has its host at {@code host}. */
+    /** The end index of the URL that begins at {@code start} and has its host at {@code host}. */
     private static int end(String text, int start, int host) {
         int end = host;
         int open = 0;

@@ -71,7 +71,7 @@ final class LinkScannerTest {
         }
     }
 
-    /** The original's pattern in a backtracking engine, on texts too short to defeat it. */
+    /** Compares with Data-Juicer's regex, on texts too short to cause catastrophic backtracking. */
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3, 4})
     void shouldFindWhatBacktrackingFinds(long seed) {

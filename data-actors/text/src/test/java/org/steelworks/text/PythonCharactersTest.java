@@ -8,7 +8,7 @@ import com.ibm.icu.util.VersionInfo;
 import java.util.function.IntPredicate;
 import org.junit.jupiter.api.Test;
 
-/** The sets, code point by code point, beside the properties that define them. */
+/** Checks every code point of each set against the Unicode properties that define it. */
 final class PythonCharactersTest {
     private static final VersionInfo UNICODE_14 = VersionInfo.getInstance(14, 0);
     private static final int LETTER = types(

@@ -6,7 +6,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** What CPython 3.11 gives. */
+/** The expected values come from CPython 3.11. */
 final class PythonTextTest {
     @ParameterizedTest
     @CsvSource(
@@ -27,7 +27,7 @@ final class PythonTextTest {
 
     @Test
     void leavesLettersYoungerThanUnicode14() {
-        // U+A7DC came with Unicode 16; before it a sigma is the last of its word
+        // U+A7DC was added in Unicode 16, so the sigma before it counts as word-final.
         assertThat(PythonText.lower("ΑΣ\uA7DCΒ")).isEqualTo("ας\uA7DCβ");
         String small = "abc";
         assertThat(PythonText.lower(small)).isSameAs(small);

@@ -7,7 +7,7 @@ import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** The expected sums are those of the code points for which {@link Character} of Java 17 answers true. */
+/** The expected values are the sums of the code points that Java 17's {@link Character} methods accept. */
 class Unicode13Test {
     private static long sum(IntPredicate member) {
         return IntStream.rangeClosed(0, Character.MAX_CODE_POINT)

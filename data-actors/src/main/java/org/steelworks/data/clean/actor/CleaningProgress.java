@@ -9,7 +9,7 @@ import org.steelworks.data.clean.flow.PrepareProgress;
 import org.steelworks.data.read.unit.Unit;
 import org.steelworks.data.read.unit.UnitLedger;
 
-/** Adds up how far a cleaning is. Not thread-safe. */
+/** Tracks the progress of a preprocessing job. Not thread-safe. */
 final class CleaningProgress {
     private final int unitsTotal;
     private final long bytesTotal;
@@ -25,7 +25,7 @@ final class CleaningProgress {
         this.bytesTotal = plan.bytes();
     }
 
-    /** A unit is done, now or in an earlier run. */
+    /** Records a unit completed in this run or an earlier one. */
     void done(Unit unit, UnitLedger.Counts counts) {
         unitsDone++;
         bytesDone += unit.bytes();
@@ -33,12 +33,14 @@ final class CleaningProgress {
         kept += counts.kept();
     }
 
-    /** An attempt has read so many bytes of its unit, which some formats read beyond its end. */
+    /**
+     * Records the bytes that an attempt has read. The count is capped, because some formats read past the unit's end.
+     */
     void read(String attempt, Unit unit, long bytes) {
         bytesInWork.put(attempt, Math.min(unit.bytes(), bytes));
     }
 
-    /** The attempt is over: what it read counts no more. */
+    /** Discards the partial progress of an attempt that has ended. */
     void over(String attempt) {
         bytesInWork.remove(attempt);
     }

@@ -10,8 +10,8 @@ import org.steelworks.data.clean.recipe.OperatorRecipeReader.RecipeFile;
 import org.steelworks.data.clean.recipe.RecipeText;
 
 /**
- * The recipes of the units that a data node does: the last few, since their models may take much memory, and a unit must
- * not wait for them to be read again. Any thread; reading one holds up the others.
+ * An LRU cache of a data node's recipes, which avoids reloading models for every unit. It is small because models can
+ * use much memory. Thread-safe, but loading a recipe blocks other callers.
  */
 final class HostRecipes {
     private final int kept;
@@ -45,7 +45,10 @@ final class HostRecipes {
         }
     }
 
-    /** The operators of a text, with its model files as they are now; fails as {@link RecipeText#read}. */
+    /**
+     * Returns the recipe, reloading it if a model file has changed. Throws the same exceptions as
+     * {@link RecipeText#read}.
+     */
     synchronized RecipeFile of(RecipeText text) {
         RecipeFile known = recipes.get(text);
         if (known == null || known.recipe().changedModel().isPresent()) {
@@ -58,7 +61,6 @@ final class HostRecipes {
         return known;
     }
 
-    /** Lets all go. */
     synchronized void forget() {
         recipes.clear();
     }

@@ -41,23 +41,29 @@ import org.steelworks.data.read.unit.UnitStore;
 import org.steelworks.data.read.unit.UnitTracker;
 
 /**
- * Hands out the units of one cleaning, to its own process or to the data nodes of the cluster as they come and go, records
- * what is done, and publishes the result. Between the two, it hands out the tasks of the duplicate search in the same way, one
- * stage after the other. A failed unit is tried again, {@value #ATTEMPTS} times in all; that a
- * node left, refused or was busy is no failure of a unit. A run that cannot go on ends when no unit is in work in this
- * process any more; nodes elsewhere give theirs up by themselves, and what they still write bears the names of attempts that
- * nobody waits for. Blocks on the ledger: spawn on the blocking dispatcher.
+ * Coordinates one preprocessing job. It assigns the units to this process or to the available data nodes and records
+ * their completion. It then assigns the tasks of the duplicate search, stage by stage, and publishes the result.
+ *
+ * <p>A unit gets up to {@value #ATTEMPTS} attempts. An attempt does not count if the node left, refused it or was busy.
+ *
+ * <p>A failed run ends once no unit is running in this process. Remote nodes abort their units themselves. Their late
+ * writes are harmless, because the files are named after abandoned attempts.
+ *
+ * <p>Ledger writes block, so spawn this actor on the blocking dispatcher.
  */
 final class PrepareCoordinator extends AbstractBehavior<PrepareCoordinator.Command> {
     static final int ATTEMPTS = 3;
 
-    /** One is read and written while the other is cleaned; what is in memory stays a few batches per thread. */
+    /** Two units overlap I/O with cleaning, and keep memory use at a few batches per thread. */
     static final int UNITS_AT_A_TIME = 2;
 
     private static final Duration RETRY_AFTER = Duration.ofMillis(200);
     private static final Duration BUSY = Duration.ofSeconds(1);
 
-    /** Long enough for a shared file system to show what it did not yet, short enough for whoever repairs it. */
+    /**
+     * The delay before retrying a node that refused a unit. It lets a shared file system catch up, yet picks up a
+     * manual fix soon.
+     */
     private static final Duration UNFIT = Duration.ofSeconds(20);
 
     private static final String OWN_PROCESS = "own process";
@@ -88,9 +94,10 @@ final class PrepareCoordinator extends AbstractBehavior<PrepareCoordinator.Comma
     private record StepFailed(Throwable cause) implements Command {}
 
     /**
-     * What a run is made of. {@code end} gets the report or the failure; all but the first call have no effect.
+     * The inputs and collaborators of a run.
      *
-     * @param owner of the folder: names this run among all that the plan ever had
+     * @param owner the ID under which this run owns the folder, unique among the plan's runs
+     * @param end receives the report or the failure. Only the first call has an effect.
      */
     record Work(
             PreparePlan plan,
@@ -106,7 +113,7 @@ final class PrepareCoordinator extends AbstractBehavior<PrepareCoordinator.Comma
     private final Work work;
     private final UnitTracker book;
     private final UnitNodes nodes = new UnitNodes();
-    /** Runs units of this process; null where data nodes do. */
+    /** Runs units in this process. Null if data nodes run them. */
     private final PrepareFlow flow;
 
     private final ActorRef<UnitReport> reports;
@@ -350,7 +357,7 @@ final class PrepareCoordinator extends AbstractBehavior<PrepareCoordinator.Comma
         switch (returned.why()) {
             case BUSY -> later(BUSY, new OpenAgain(place));
             case UNFIT -> {
-                // once: the node is asked again and again
+                // The node is retried repeatedly, so report each refusal only once.
                 if (nodes.refused(place, returned.reason())) {
                     tell(What.REFUSED, place, Reason.plain(returned.reason()));
                     tellMoved(number, place, ReasonCode.UNIT_REFUSED.of());
@@ -362,7 +369,7 @@ final class PrepareCoordinator extends AbstractBehavior<PrepareCoordinator.Comma
         return handOut();
     }
 
-    /** One that has changed here makes what is done of no use, so there is no point in trying again. */
+    /** Checks the local model files. A change invalidates the finished work, so retrying would be pointless. */
     private Optional<String> changedModel() {
         return work.plan().spec().sets().stream()
                 .map(set -> set.recipe().changedModel())
@@ -370,7 +377,7 @@ final class PrepareCoordinator extends AbstractBehavior<PrepareCoordinator.Comma
                 .findFirst();
     }
 
-    /** A file that has changed for everybody is no fault of a node. */
+    /** Checks the input file locally. If it has changed here too, the data node is not at fault. */
     private static Optional<String> changedHere(Unit unit) {
         try {
             return SharedFiles.difference(unit.file());

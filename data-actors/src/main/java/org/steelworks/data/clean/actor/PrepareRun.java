@@ -37,9 +37,10 @@ import org.steelworks.data.read.unit.UnitLedger;
 import org.steelworks.data.read.unit.UnitStore;
 
 /**
- * A cleaning: raw files to documents, with a report, a quarantine and a trace. The files are the same for any parallelism
- * and after any number of interruptions; a run that is started again goes on with the units that are not done, and one
- * that is complete is answered from its report. One run at a time may have an output folder.
+ * A preprocessing job, which turns raw files into documents, a report, a quarantine and a trace.
+ *
+ * <p>The output does not depend on parallelism or interruptions. A restarted run resumes with the unfinished units, and
+ * a completed run returns its stored report. Only one run at a time may use an output folder.
  */
 public final class PrepareRun {
     private static final String LOCK = ".prepare.lock";
@@ -59,15 +60,15 @@ public final class PrepareRun {
     }
 
     /**
-     * Starts a cleaning in this process and returns at once.
+     * Starts preprocessing in this process and returns immediately.
      *
-     * @param listener told on a thread of the actor system
+     * @param listener called on a thread of the actor system
      */
     public static PrepareRun start(PrepareSpec spec, ActorSystem<?> system, ProgressListener listener) {
         return start(spec, system, listener, new DurableStore(), System::nanoTime);
     }
 
-    /** The same with the disk and the clock given. */
+    /** Starts preprocessing in this process with the given store and clock. */
     static PrepareRun start(
             PrepareSpec spec,
             ActorSystem<?> system,
@@ -81,11 +82,11 @@ public final class PrepareRun {
     }
 
     /**
-     * Starts a cleaning whose units the cluster's data nodes do, and returns at once. Inputs and output lie on paths that
-     * lead to the same files on all of them and here.
+     * Starts preprocessing on the cluster's data nodes and returns immediately. The input and output paths must refer
+     * to the same files on this node and on all data nodes.
      *
-     * @param recipe of every input set
-     * @param listener told on a thread of the actor system
+     * @param recipe the recipe for all input sets
+     * @param listener called on a thread of the actor system
      */
     public static PrepareRun onDataNodes(
             PrepareSpec spec, RecipeText recipe, PrepareSteps steps, ActorSystem<?> system, ProgressListener listener) {
@@ -105,7 +106,10 @@ public final class PrepareRun {
         return report.minimalCompletionStage();
     }
 
-    /** Ends the run soon, with a {@link PrepareFailure}; units that are done stay done. Without effect at the end. */
+    /**
+     * Requests a stop, which ends the run with a {@link PrepareFailure}. Completed units are kept. Does nothing if the
+     * run has ended.
+     */
     public void stop() {
         stopAsked.set(true);
         ActorRef<PrepareCoordinator.Command> started = coordinator.get();
@@ -166,7 +170,7 @@ public final class PrepareRun {
                                     + "); check that it can be written and has room",
                             e));
         } catch (RuntimeException | Error e) {
-            // whoever waits for the report must hear of everything
+            // Any failure must complete the report, or callers would wait forever.
             end(lock, null, new PrepareFailure("cleaning into " + spec.out() + " cannot start: " + e, e));
         }
     }

@@ -11,12 +11,13 @@ import org.apache.pekko.actor.typed.javadsl.Receive;
 import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
 
 /**
- * Has a data node make one attempt at a unit, passes its reports on, and stops at the end. The order is repeated until the
- * end is reported, so that no lost message leaves a unit undone; a node that is gone returns the unit. The node gives the
- * attempt up when this actor is gone.
+ * Runs one attempt at a unit on a data node, forwards the node's reports, and stops after the final one.
+ *
+ * <p>The order is resent until then, to recover from lost messages. If the node terminates, the unit is returned. If
+ * this actor terminates, the node aborts the attempt.
  */
 final class RemoteUnit extends AbstractBehavior<RemoteUnit.Command> {
-    /** Far longer than an answer takes, far shorter than anybody waits for a unit. */
+    /** Much longer than a round trip, and much shorter than an acceptable wait for a unit. */
     static final Duration REPEAT = Duration.ofSeconds(5);
 
     sealed interface Command permits Told, Repeat {}

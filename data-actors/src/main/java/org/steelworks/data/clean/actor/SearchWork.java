@@ -18,7 +18,7 @@ import org.steelworks.data.read.unit.UnitTally;
  */
 record SearchWork(
         UnitFolder folder, List<Deduplicator> deduplicators, SearchTask task, String attempt, int concurrent) {
-    /** The tasks of one job that run on a node at a time, at most. */
+    /** The maximum number of concurrent search tasks per job and node. */
     static final int MAX_CONCURRENT = 32;
 
     void run() throws IOException {
@@ -26,7 +26,7 @@ record SearchWork(
         search.run(task, attempt, search.memoryLongs(concurrent));
     }
 
-    /** Runs on a thread of its own, and reports the end in any case. Returns an action that makes the attempt end soon. */
+    /** Runs the task on a new thread and reports success or failure. Returns an action that interrupts it. */
     Runnable start(ActorRef<UnitReport> reportTo) {
         Thread thread = Daemons.named("prepare-search").newThread(() -> {
             try {

@@ -7,11 +7,11 @@ import org.steelworks.data.read.unit.InputFile;
 import org.steelworks.data.read.unit.Unit;
 import org.steelworks.data.read.unit.UnitFolder;
 
-/** Whether this node sees the files of a cleaning as they were when it was planned. Blocks on the disk. */
+/** Checks that this node sees a job's files as they were at planning time. Blocks on I/O. */
 final class SharedFiles {
     private SharedFiles() {}
 
-    /** Why a unit cannot be done here, a sentence; empty where nothing is in its way. */
+    /** Returns a sentence explaining why this node cannot run the order, or empty if it can. */
     static Optional<String> obstacle(UnitOrder order) throws IOException {
         if (!order.unitFolder().isOwnedBy(order.owner())) {
             return Optional.of("the folder " + order.folder()
@@ -21,7 +21,7 @@ final class SharedFiles {
         return order.search() == null ? difference(order.file()) : Optional.empty();
     }
 
-    /** How a file differs from what it was when the cleaning was planned, a sentence; empty where it does not. */
+    /** Returns a sentence describing how the file has changed since planning, or empty if it has not. */
     static Optional<String> difference(InputFile file) throws IOException {
         if (!Files.isRegularFile(file.path())) {
             return Optional.of("the input file " + file.path() + " is missing there");
@@ -37,7 +37,7 @@ final class SharedFiles {
                 : Optional.of("the input file " + file.path() + " was changed since the job was planned");
     }
 
-    /** Whether what another node has done of a unit is to be seen here. */
+    /** Whether the unit's output, written by another node, is visible on this node. */
     static boolean isThere(UnitFolder folder, Unit unit) {
         return Files.isRegularFile(folder.part(unit.number(), UnitFolder.Part.DOCUMENTS));
     }

@@ -12,7 +12,7 @@ import org.steelworks.data.clean.flow.PrepareFlow;
 import org.steelworks.data.read.unit.Unit;
 import org.steelworks.data.read.unit.UnitTally;
 
-/** Makes one attempt at a unit in this process, reports bytes on the way and the end, and stops. */
+/** Runs one attempt at a unit in this process, reports its progress and result, and stops. */
 final class UnitActor extends AbstractBehavior<UnitActor.Command> {
     sealed interface Command permits Ended, Broken {}
 
@@ -37,7 +37,7 @@ final class UnitActor extends AbstractBehavior<UnitActor.Command> {
                 (tally, failure) -> failure == null ? new Ended(tally) : new Broken(failure));
     }
 
-    /** The stream calls it one batch after the other. */
+    /** Returns a callback that reports the total bytes read. The stream never calls it concurrently. */
     private LongConsumer adding() {
         long[] read = {0};
         return bytes -> {

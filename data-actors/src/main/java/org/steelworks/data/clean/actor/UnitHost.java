@@ -29,31 +29,34 @@ import org.steelworks.data.clean.flow.PrepareFlow;
 import org.steelworks.data.read.unit.DurableStore;
 
 /**
- * Does units and search tasks on a data node: one for each node with the role {@code data}, found through the receptionist.
+ * Runs units and search tasks on a data node. Each node with the role {@code data} registers one host with the
+ * receptionist.
  *
- * <p>Contract: {@link Do} may be repeated at will; an attempt is made at most once, and its end is told again to whoever
- * repeats. When the asker is gone, the attempt is given up and forgotten. Beyond as many units in work as the node has
- * threads (at least {@value #FEWEST}) an order is returned at once, so memory is bounded whatever arrives.
+ * <p>{@link Do} is idempotent: an attempt runs at most once, and a repeated request gets the stored result. If the
+ * requester terminates, the attempt is aborted and forgotten.
+ *
+ * <p>To bound memory, the host rejects orders once it runs as many units as it has threads. That limit is at least
+ * {@value #FEWEST}.
  */
 public final class UnitHost extends AbstractBehavior<UnitHost.Command> {
-    /** Under which all hosts of the cluster are registered. */
+    /** The receptionist key of all hosts in the cluster. */
     public static final ServiceKey<Command> KEY = ServiceKey.create(Command.class, "unit-hosts");
 
-    /** One is read and written while the other is cleaned. */
+    /** Two units overlap I/O with cleaning. */
     private static final int FEWEST = 2;
 
     private static final int KEPT_RECIPES = 4;
     private static final Duration LOOK_ROUND = Duration.ofMinutes(1);
 
-    /** To a host. */
+    /** A message to a host. */
     public sealed interface Command permits Do, Told, Checked, Over, AskerGone, LookRound {}
 
-    /** Make this attempt, and tell the asker of it. */
+    /** Requests an attempt. Reports go to {@code replyTo}. */
     record Do(UnitOrder order, ActorRef<UnitReport> replyTo) implements Command, WireMessage {}
 
     private record Told(UnitReport report) implements Command {}
 
-    /** What stands in the way of an attempt, or what it needs to begin. */
+    /** The result of checking an order: either the recipe to run or the reason for refusing it. */
     private record Checked(String attempt, OperatorRecipe recipe, String obstacle) implements Command {}
 
     private record Over(String attempt) implements Command {}
@@ -62,7 +65,7 @@ public final class UnitHost extends AbstractBehavior<UnitHost.Command> {
 
     private record LookRound() implements Command {}
 
-    /** An attempt whose asker is there. */
+    /** An attempt whose requester is still alive. */
     private static final class Held {
         private final Do order;
         private Runnable abort = () -> {};
@@ -89,15 +92,15 @@ public final class UnitHost extends AbstractBehavior<UnitHost.Command> {
     private final ActorRef<UnitReport> reports;
     private final HostRecipes recipes = new HostRecipes(KEPT_RECIPES);
     private final Map<String, Held> held = new HashMap<>();
-    /** Attempts that hold memory and threads, those given up included until they have ended. */
+    /** Attempts that use memory and threads, including abandoned ones that have not stopped yet. */
     private final Set<String> working = new HashSet<>();
 
     private boolean idle;
 
     /**
-     * A host.
+     * Creates a host that runs units in this process.
      *
-     * @param threads that run operators; streams run on the blocking dispatcher
+     * @param threads the number of operator threads. Streams run on the blocking dispatcher.
      */
     public static Behavior<Command> create(int threads) {
         return create(threads, null);
@@ -110,8 +113,8 @@ public final class UnitHost extends AbstractBehavior<UnitHost.Command> {
     }
 
     /**
-     * Keeps a host alive. One that failed is followed by another under another reference, so that whoever waits for the
-     * first hears of its end, and no attempt is made twice.
+     * Supervises a host. A failed host is replaced by a new actor instead of being restarted, so that its watchers see
+     * the termination and no attempt runs twice.
      */
     public static Behavior<Void> kept(Behavior<Command> host, Props props) {
         return Behaviors.setup(context -> {
@@ -236,7 +239,7 @@ public final class UnitHost extends AbstractBehavior<UnitHost.Command> {
             }
             return this;
         }
-        // before the asker hears of it and sends the next
+        // Free the slot before the requester receives the result and sends the next order.
         working.remove(told.report().attempt());
         if (attempt != null) {
             end(attempt, told.report());

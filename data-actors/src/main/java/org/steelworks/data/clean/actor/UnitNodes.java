@@ -12,15 +12,18 @@ import org.apache.pekko.actor.typed.ActorRef;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
 
-/** The data nodes that a coordinator knows, by the name of their place. Not thread-safe. */
+/**
+ * A coordinator's view of the data nodes. A host's ID consists of its node's address and its actor's UID. Not
+ * thread-safe.
+ */
 final class UnitNodes {
     private final Map<String, ActorRef<UnitHost.Command>> hosts = new HashMap<>();
     private final Map<String, String> refusals = new TreeMap<>();
 
-    /** What a listing changed. */
+    /** The IDs of the hosts that a receptionist listing added and removed. */
     record Change(Set<String> appeared, Set<String> vanished) {}
 
-    /** The hosts that can be reached now. Those that vanished may only be slow to answer, and can come back. */
+    /** Updates the set of reachable hosts. A removed host may only be slow, and can reappear. */
     Change listed(Set<ActorRef<UnitHost.Command>> reachable) {
         Map<String, ActorRef<UnitHost.Command>> now = new HashMap<>();
         reachable.forEach(host -> now.put(place(host), host));
@@ -34,12 +37,12 @@ final class UnitNodes {
         return new Change(appeared, vanished);
     }
 
-    /** The host at a place, or null where it cannot be reached now. */
+    /** Returns the host with this ID, or null if it is unreachable. */
     ActorRef<UnitHost.Command> host(String place) {
         return hosts.get(place);
     }
 
-    /** Says why a place gets nothing, until it is {@link #forgiven}; whether that is news. */
+    /** Records why a host refused work, until {@link #forgiven} is called. Returns whether the reason is new. */
     boolean refused(String place, String reason) {
         return !reason.equals(refusals.put(place, reason));
     }
@@ -48,7 +51,7 @@ final class UnitNodes {
         refusals.remove(place);
     }
 
-    /** Why no unit is in work, a sentence. */
+    /** Explains why no unit is running. */
     Reason obstacle() {
         if (hosts.isEmpty()) {
             return ReasonCode.NO_DATA_NODE.of();
@@ -65,7 +68,7 @@ final class UnitNodes {
                 + host.path().uid();
     }
 
-    /** A place as people call it: the node's address. */
+    /** Returns the node address in a host ID, for display. */
     static String name(String place) {
         return place.substring(0, place.lastIndexOf(' '));
     }

@@ -19,19 +19,19 @@ import org.steelworks.data.read.unit.UnitFolder;
 import org.steelworks.text.encoding.Encoding;
 
 /**
- * All that a data node needs to do one unit: it looks at the unit's own file and folder and plans nothing itself.
+ * A self-contained request to a data node to process one unit or search task. The node does no planning.
  *
- * @param attempt names this order; a node that has seen it does not do it twice
- * @param owner whose orders count in the folder now
- * @param folder of the plan's units, on a path that all nodes share
- * @param piece the unit to clean; null in an order for a search task
- * @param search the task of the duplicate search; null in an order for a unit
+ * @param attempt the order's unique ID. A node runs each ID at most once.
+ * @param owner the ID of the run that must own the folder
+ * @param folder the plan's unit folder, on a path that all nodes share
+ * @param piece the unit to clean, or null for a search task
+ * @param search the duplicate search task, or null for a unit
  */
 record UnitOrder(String attempt, String owner, String folder, Rules rules, Piece piece, SearchTask search) {
     /**
      * How the unit's records are read and cleaned.
      *
-     * @param recipeDigest of the recipe's text and of its model files
+     * @param recipeDigest the digest of the recipe's text and model files
      */
     record Rules(
             RecipeText recipe,
@@ -42,7 +42,7 @@ record UnitOrder(String attempt, String owner, String folder, Rules rules, Piece
             int traceDocuments,
             int longestLine) {}
 
-    /** The unit and its file, as they were when the cleaning was planned. */
+    /** The unit and its file's metadata at planning time. */
     record Piece(
             int number,
             long start,
@@ -124,7 +124,7 @@ record UnitOrder(String attempt, String owner, String folder, Rules rules, Piece
         return new Unit(piece.number(), file(), piece.start(), piece.end());
     }
 
-    /** A plan of this unit alone. */
+    /** Returns a plan that contains only this unit. */
     PreparePlan plan(OperatorRecipe operators, int parallelism) {
         InputSet set = new InputSet(
                 rules.set(),

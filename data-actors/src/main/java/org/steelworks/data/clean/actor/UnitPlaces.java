@@ -4,15 +4,15 @@ import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;
 import org.steelworks.data.clean.recipe.RecipeText;
 
-/** Where the units of a cleaning are done. */
+/** Where the units of a preprocessing job run. */
 sealed interface UnitPlaces {
-    /** In the coordinator's process, by these threads. */
+    /** Units run in the coordinator's process, on the given executor. */
     record OwnProcess(Executor cleaning, LongSupplier nanoClock) implements UnitPlaces {}
 
     /**
-     * On whatever data nodes the cluster has at the time.
+     * Units run on the currently available data nodes.
      *
-     * @param recipe of all input sets
+     * @param recipe the recipe for all input sets
      */
     record DataNodes(RecipeText recipe) implements UnitPlaces {}
 }

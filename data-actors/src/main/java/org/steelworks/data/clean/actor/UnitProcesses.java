@@ -4,7 +4,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongConsumer;
 
-/** The child processes in which a {@link UnitHost} has its units done. Thread-safe. */
+/** The child processes that run a {@link UnitHost}'s units. Thread-safe. */
 public interface UnitProcesses {
     /** How many units run at a time. */
     int parallel();

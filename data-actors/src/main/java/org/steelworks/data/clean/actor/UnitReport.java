@@ -4,27 +4,27 @@ import org.steelworks.core.kryo.WireMessage;
 import org.steelworks.data.read.unit.UnitTally;
 
 /**
- * What is told of an attempt at a unit. After {@link Done}, {@link Failed} or {@link Returned} nothing follows but the
- * same again.
+ * The progress or result of an attempt at a unit. {@link Done}, {@link Failed} and {@link Returned} are final, but may
+ * be sent more than once.
  */
 sealed interface UnitReport extends WireMessage {
     String attempt();
 
-    /** So many bytes of the unit were read from disk so far. */
+    /** The number of the unit's bytes read from disk so far. */
     record Read(String attempt, long bytes) implements UnitReport {}
 
     /** The unit's files are in place. */
     record Done(String attempt, UnitTally tally) implements UnitReport {}
 
-    /** The unit cannot be done; {@code reason} is what its work said. */
+    /** Processing failed with the error message {@code reason}. */
     record Failed(String attempt, String reason) implements UnitReport {}
 
-    /** The unit was not done, and that is not its fault. */
+    /** The node could not process the unit. This does not count as a failed attempt. */
     record Returned(String attempt, Why why, String reason) implements UnitReport {}
 
-    /** Why a unit comes back. */
+    /** Why a unit was returned. */
     enum Why {
-        /** The node has as many units in work as it takes. */
+        /** The node is at its limit of concurrent units. */
         BUSY,
         /** The node lacks what the unit needs, such as a file. */
         UNFIT,

@@ -12,7 +12,7 @@ import org.steelworks.data.read.unit.OperatorTally;
 import org.steelworks.data.read.unit.UnitTally;
 import org.steelworks.text.encoding.Encoding;
 
-/** Wire ids of what the coordinator of a cleaning and data nodes tell one another. */
+/** Kryo IDs of the messages between a preprocessing coordinator and the data nodes. */
 public final class UnitVocabulary implements KryoVocabulary {
     private static final int FIRST = 768;
 

@@ -1,2 +1,2 @@
-/** Cleaning as actors: one coordinator hands out the units of a plan, data nodes or its own process do them. */
+/** Preprocessing actors. A coordinator assigns the units of a plan to data nodes or to its own process. */
 package org.steelworks.data.clean.actor;

@@ -4,14 +4,14 @@ import java.util.regex.Pattern;
 import java.util.regex.PatternSyntaxException;
 import org.steelworks.text.PythonText;
 
-/** What of a text counts when it is compared. Equal ones compare alike. */
+/** Normalizes a text before its signature is computed. Equal instances normalize identically. */
 public final class Comparison {
     private final boolean lowercase;
     private final Pattern ignored;
 
     /**
-     * @param lowercase whether case does not count
-     * @param ignorePattern regular expression of what is deleted; empty for none
+     * @param lowercase whether to ignore case
+     * @param ignorePattern a regular expression whose matches are deleted, or empty for none
      */
     public Comparison(boolean lowercase, String ignorePattern) {
         this.lowercase = lowercase;

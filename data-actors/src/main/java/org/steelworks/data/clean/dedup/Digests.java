@@ -4,7 +4,7 @@ import java.nio.ByteBuffer;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 
-/** The digests that signatures are made of. */
+/** Hash functions for signatures. */
 final class Digests {
     private Digests() {}
 

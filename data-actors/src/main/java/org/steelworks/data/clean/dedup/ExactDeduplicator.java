@@ -8,10 +8,10 @@ import org.steelworks.text.PythonText;
 import org.steelworks.text.Unicode13;
 
 /**
- * Drops documents whose text, without white space around it, is that of an earlier one by MD5.
+ * Drops documents whose text, stripped of surrounding white space, has the same MD5 as an earlier one.
  *
- * @param lowercase whether case does not count
- * @param ignoreNonCharacter whether white space, digits and ASCII punctuation do not count
+ * @param lowercase whether to ignore case
+ * @param ignoreNonCharacter whether to ignore white space, digits and ASCII punctuation
  */
 public record ExactDeduplicator(boolean lowercase, boolean ignoreNonCharacter) implements Deduplicator {
     public static final String NAME = "document_deduplicator";

@@ -29,7 +29,7 @@ public record JaccardDeduplicator(double threshold) implements Deduplicator {
     /** Larger sets are compared by a sample of this size, which has a standard error of at most 0.016. */
     private static final int SAMPLE = 1024;
 
-    /** How much heavier the shingles of a monotonous text are. */
+    /** Multiplies the shingle weight for texts with few distinct tokens. */
     private static final int HEAVIER = 4;
 
     public JaccardDeduplicator {

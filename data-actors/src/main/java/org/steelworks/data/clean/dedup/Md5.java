@@ -2,7 +2,7 @@ package org.steelworks.data.clean.dedup;
 
 import java.util.Arrays;
 
-/** The beginning of MD5 digests (RFC 1321) of many short ranges of bytes, without an object for each. Not thread-safe. */
+/** Computes the first 64 bits of MD5 digests (RFC 1321) without allocating. Not thread-safe. */
 final class Md5 {
     private static final int BLOCK = 64;
     private static final int LENGTH_AT = 56;

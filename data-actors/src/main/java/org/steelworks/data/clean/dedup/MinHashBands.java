@@ -4,8 +4,9 @@ import java.util.Arrays;
 import org.steelworks.data.order.MersenneTwister;
 
 /**
- * The permutations {@code (a x + b) mod (2^61 - 1)}, cut to 32 bits, and the bands into which their least values are put. The
- * product wraps at 2^64 as in Data-Juicer, whose {@code a} and {@code b} NumPy draws from seed 42. Immutable.
+ * The MinHash permutations {@code (a x + b) mod (2^61 - 1)}, truncated to 32 bits, and their division into LSH bands.
+ * As in Data-Juicer, the product wraps at 2^64, and {@code a} and {@code b} come from NumPy's generator with seed 42.
+ * Immutable.
  */
 public final class MinHashBands {
     private static final long PRIME = (1L << 61) - 1;
@@ -19,9 +20,9 @@ public final class MinHashBands {
     private final long[] b;
 
     /**
-     * @param permutations drawn
-     * @param count bands
-     * @param rows permutations of a band; {@code count * rows} are used
+     * @param permutations the number of permutations available, of which {@code count * rows} are used
+     * @param count the number of bands
+     * @param rows the number of permutations per band
      */
     public MinHashBands(int permutations, int count, int rows) {
         if (count < 1 || rows < 1 || (long) count * rows > permutations) {
@@ -40,10 +41,10 @@ public final class MinHashBands {
     }
 
     /**
-     * Bands for a similarity: those for which the areas of false positives below it and of false negatives above it
-     * are least together.
+     * Chooses the bands that minimize the false positive area below the threshold plus the false negative area above
+     * it.
      *
-     * @param threshold Jaccard similarity, 0 to 1
+     * @param threshold the Jaccard similarity, from 0 to 1
      */
     public static MinHashBands forThreshold(int permutations, double threshold) {
         if (!(threshold >= 0 && threshold <= 1) || permutations < 1) {
@@ -68,7 +69,7 @@ public final class MinHashBands {
         return new MinHashBands(permutations, bestCount, bestRows);
     }
 
-    /** Integral of the probability that two documents of a similarity share a band. */
+    /** Integrates the probability that two documents share a band over a range of similarities. */
     private static double found(double from, double to, int count, int rows) {
         double step = (to - from) / INTERVALS;
         double sum = 0;
@@ -79,7 +80,10 @@ public final class MinHashBands {
         return sum * step / 3;
     }
 
-    /** NumPy's masked rejection: a number of {@code [0, most]} from the low 61 bits of two draws, the first high. */
+    /**
+     * Draws from {@code [0, most]} by NumPy's masked rejection sampling. Uses the low 61 bits of two 32-bit draws, high
+     * word first.
+     */
     private static long below(MersenneTwister bits, long most) {
         long value;
         do {
@@ -89,12 +93,12 @@ public final class MinHashBands {
         return value;
     }
 
-    /** Bands. */
+    /** The number of bands. */
     public int count() {
         return count;
     }
 
-    /** Permutations of a band. */
+    /** The number of permutations per band. */
     public int rows() {
         return rows;
     }
@@ -103,7 +107,7 @@ public final class MinHashBands {
         return a.length;
     }
 
-    /** @param hash 32 bits */
+    /** Applies a permutation to an unsigned 32-bit hash. */
     long permuted(int permutation, long hash) {
         long x = hash * a[permutation] + b[permutation];
         long folded = (x & PRIME) + (x >>> 61);

@@ -8,13 +8,12 @@ import org.steelworks.data.clean.Likeness;
 import org.steelworks.data.clean.WordSplit;
 
 /**
- * Drops documents that share a band of MinHash values (Broder 1997) with an earlier one. A text too short for a shingle is
- * its own only shingle; Data-Juicer fails on it.
+ * Drops documents that share a band of MinHash values (Broder 1997) with an earlier one. A text shorter than a shingle
+ * is treated as one shingle, whereas Data-Juicer fails on it.
  *
  * @param tokens {@code space}, {@code punctuation}, {@code character}, or {@link #PIECES}
- * @param pieces what finds the tokens in the last case, else null
- * @param window tokens of a shingle, at least 1
- * @param bands how many permutations in what bands
+ * @param pieces the tokenizer for {@link #PIECES}, otherwise null
+ * @param window the number of tokens per shingle, at least 1
  */
 public record MinHashDeduplicator(
         String tokens, WordSplit pieces, int window, Comparison comparison, MinHashBands bands)
@@ -38,7 +37,7 @@ public record MinHashDeduplicator(
         }
     }
 
-    /** Without a model. */
+    /** Creates a deduplicator that needs no tokenizer model. */
     public MinHashDeduplicator(String tokens, int window, Comparison comparison, MinHashBands bands) {
         this(tokens, null, window, comparison, bands);
     }
@@ -71,7 +70,7 @@ public record MinHashDeduplicator(
         return new Likeness.AnyPairEqual();
     }
 
-    /** The least value of each permutation. */
+    /** Tracks the minimum hash under each permutation. */
     private static final class Minima implements Shingles.Sink {
         private final MessageDigest sha1 = Digests.sha1();
         private final MinHashBands bands;

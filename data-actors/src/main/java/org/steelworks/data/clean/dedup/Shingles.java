@@ -13,17 +13,17 @@ import org.steelworks.data.clean.WordSplit;
 import org.steelworks.text.PythonCharacters;
 
 /**
- * The runs of consecutive tokens of a text, as bytes. Tokens stand joined by single spaces in one UTF-8 array, so that a
- * shingle is a range of it.
+ * The token n-grams of a text. The tokens and their separators are stored in one UTF-8 array, so each shingle is a
+ * range of that array.
  */
 final class Shingles {
-    /** What a token is. */
+    /** The tokenization mode. */
     enum Tokens {
-        /** Between spaces; empty ones do not count. Line feeds and tabs are part of tokens. */
+        /** Splits at spaces and drops empty tokens. Line feeds and tabs are not separators. */
         SPACE,
-        /** Between punctuation marks of Unicode's category P; empty ones count. */
+        /** Splits at punctuation (Unicode category P) and keeps empty tokens. */
         PUNCTUATION,
-        /** One code point; nothing stands between them. */
+        /** Each code point is a token. Tokens are joined without a separator. */
         CHARACTER;
 
         static Tokens of(String name) {
@@ -40,7 +40,7 @@ final class Shingles {
         }
     }
 
-    /** Takes a shingle: the bytes of {@code [from, to)}. */
+    /** Receives a shingle as the byte range {@code [from, to)}. */
     interface Sink {
         void accept(byte[] utf8, int from, int to);
     }
@@ -72,7 +72,7 @@ final class Shingles {
                 continue;
             }
             if (i > start) {
-                // only ever to the left: runs of spaces become one
+                // Collapse runs of spaces in place. This is safe because bytes only move left.
                 int at = length == 0 ? 0 : length + 1;
                 if (length > 0) {
                     bytes[length] = ' ';
@@ -122,7 +122,7 @@ final class Shingles {
         return shingles;
     }
 
-    /** Of words that a model finds; nothing stands between them. */
+    /** Tokenizes with {@code split} and joins the tokens without a separator. */
     static Shingles of(String text, WordSplit split) {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream(text.length());
         IntStream.Builder ends = IntStream.builder();
@@ -149,14 +149,14 @@ final class Shingles {
         tokens++;
     }
 
-    /** Every run of {@code window} tokens, in order; none where there are fewer tokens. */
+    /** Emits every run of {@code window} tokens in order, or nothing if there are fewer tokens. */
     void each(int window, Sink sink) {
         for (int i = 0; i + window <= tokens; i++) {
             sink.accept(utf8, starts[i], ends[i + window - 1]);
         }
     }
 
-    /** All tokens as one. */
+    /** Emits all tokens as one shingle. */
     void whole(Sink sink) {
         sink.accept(utf8, 0, tokens == 0 ? 0 : ends[tokens - 1]);
     }

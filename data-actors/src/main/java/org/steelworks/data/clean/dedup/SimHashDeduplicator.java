@@ -4,14 +4,13 @@ import org.steelworks.data.clean.Deduplicator;
 import org.steelworks.data.clean.Likeness;
 
 /**
- * Drops documents whose SimHash (Charikar 2002) is near that of an earlier one. A bit of the hash is set where more
- * shingles have it set than not, in the first eight bytes of their MD5. A text too short for a shingle has the hash 0.
+ * Drops documents whose SimHash (Charikar 2002) is near that of an earlier one. Each bit is a majority vote over the
+ * first eight bytes of the shingles' MD5 digests. A text shorter than a shingle hashes to 0.
  *
  * @param tokens {@code space}, {@code punctuation} or {@code character}
- * @param window tokens of a shingle, at least 1
- * @param lastShingle whether the last shingle counts: Data-Juicer left it out until
- *     April 2025 and counts it since
- * @param near how near
+ * @param window the number of tokens per shingle, at least 1
+ * @param lastShingle whether to include the last shingle, as Data-Juicer has since April 2025
+ * @param near the Hamming distance criterion
  */
 public record SimHashDeduplicator(
         String tokens, int window, boolean lastShingle, Comparison comparison, Likeness.Near near)
@@ -53,10 +52,10 @@ public record SimHashDeduplicator(
         return near;
     }
 
-    /** How often each bit is set. */
+    /** Counts how often each hash bit is set. */
     private static final class Counter implements Shingles.Sink {
         private final Md5 md5 = new Md5();
-        /** Digit k, of two to the power of k, of every bit's number. */
+        /** Bit-sliced counters: element k holds binary digit k of all 64 counts. */
         private final long[] digits = new long[Integer.SIZE];
 
         private int shingles;

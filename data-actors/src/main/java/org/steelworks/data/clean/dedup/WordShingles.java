@@ -13,10 +13,10 @@ final class WordShingles {
     /** Three long words, four Chinese characters, six Thai letters or twelve single digits. */
     static final int WEIGHT = 12;
 
-    /** A word weighs one for each character, up to this. */
+    /** A word's weight is its length, capped at this value. */
     private static final int HEAVIEST_WORD = 4;
 
-    /** Three of so many words form too few different shingles for a long text. */
+    /** With a vocabulary this small, three-word shingles cannot distinguish long texts. */
     private static final int FEW_TOKENS = 24;
 
     private static final int IDEOGRAPH = 3;
@@ -100,7 +100,7 @@ final class WordShingles {
         return equal * FEW_TOKENS >= (double) count * count;
     }
 
-    /** The shingles in order, repeated ones included. A text that weighs less is its own only shingle. */
+    /** Returns the shingle hashes in order, including repeats. A text lighter than {@code weight} gives one shingle. */
     long[] hashes(int weight) {
         long[] hashes = new long[count];
         int shingles = 0;

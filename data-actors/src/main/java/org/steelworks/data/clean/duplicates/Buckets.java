@@ -3,7 +3,10 @@ package org.steelworks.data.clean.duplicates;
 import java.io.IOException;
 import java.nio.file.Path;
 
-/** A file of small sets of documents. Each set is the complement of its first document, followed by its other documents. */
+/**
+ * A file of small sets of document numbers. Each set starts with the bitwise complement of its first document, followed
+ * by the others.
+ */
 final class Buckets {
     static final String FILE = "buckets";
 
@@ -14,7 +17,7 @@ final class Buckets {
         void accept(long first, long document) throws IOException;
     }
 
-    /** Takes the arguments of a {@link Sink}. */
+    /** Appends a document to the bucket of {@code first}, as described in {@link Sink}. */
     static void write(LongWriter out, long first, long document) throws IOException {
         out.write(document == first ? ~first : document);
     }

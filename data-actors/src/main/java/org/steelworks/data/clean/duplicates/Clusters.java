@@ -5,9 +5,12 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/** Sets of numbers that grow together. Each is known by its smallest member. Its file is removed by {@link #close}. Not thread-safe. */
+/**
+ * A file-backed union-find structure. Each set is represented by its smallest member. {@link #close} deletes the file.
+ * Not thread-safe.
+ */
 final class Clusters implements Closeable {
-    /** What a number points to, plus one; 0 is itself. */
+    /** Each member's parent plus one, or 0 for a root. */
     private final MappedLongs parents;
 
     private final Path file;
@@ -17,13 +20,13 @@ final class Clusters implements Closeable {
         parents = new MappedLongs(file, size);
     }
 
-    /** The first member of the number's set. */
+    /** Returns the smallest member of the set that contains {@code number}. */
     long first(long number) {
         long at = number;
         for (long parent = parents.get(at); parent != 0; parent = parents.get(at)) {
             long above = parents.get(parent - 1);
             if (above != 0) {
-                // halving the paths keeps them short
+                // Pointing to the grandparent keeps paths short.
                 parents.put(at, above);
             }
             at = parent - 1;

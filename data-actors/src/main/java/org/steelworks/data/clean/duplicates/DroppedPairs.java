@@ -8,8 +8,8 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * The first dropped documents of each part of the inputs, and for each the document that stands for it. However the
- * documents come, the result is the same. Bounded; not thread-safe.
+ * Collects the first few dropped documents of each input part, each with the document kept instead. The result does not
+ * depend on insertion order. Not thread-safe.
  */
 final class DroppedPairs {
     private final Ranges ranges;
@@ -18,7 +18,7 @@ final class DroppedPairs {
 
     /**
      * @param ranges the documents of each part
-     * @param most pairs of a part
+     * @param most the maximum number of pairs per part
      */
     DroppedPairs(Ranges ranges, int most) {
         this.ranges = ranges;
@@ -28,7 +28,7 @@ final class DroppedPairs {
         }
     }
 
-    /** @param other document that stands for it */
+    /** @param other the document kept instead of the dropped one */
     void offer(long dropped, long other) {
         TreeMap<Long, Long> first = parts.get(ranges.indexOf(dropped));
         if (first.size() < most || dropped < first.lastKey()) {
@@ -39,7 +39,7 @@ final class DroppedPairs {
         }
     }
 
-    /** Those of one part, by the number of the dropped document. */
+    /** Returns a part's pairs, as a map from dropped to kept document. */
     Map<Long, Long> of(int part) {
         return parts.get(part);
     }

@@ -10,22 +10,23 @@ import org.steelworks.data.clean.Likeness;
 import org.steelworks.data.clean.duplicates.SearchStage.Step;
 
 /**
- * Divides the search for duplicates into stages of tasks. Each deduplicator sees what the ones before it left. The result depends
- * on the signatures and their order alone. Any thread or process that sees the files can run a task.
+ * Divides the search for duplicates into stages of tasks. Each deduplicator sees only the documents that earlier ones
+ * kept. The result depends only on the signatures and their order. Any thread or process with access to the files can
+ * run a task.
  *
  * @param group distinguishes the searches that share a folder
- * @param documentsPerTask a stage gets one task for so many documents, up to its limit
+ * @param documentsPerTask determines a stage's number of tasks, up to the stage's limit
  */
 public record DuplicateSearch(SignatureSource source, SearchFolder folder, int group, int documentsPerTask) {
     private static final int DOCUMENTS_PER_TASK = 1 << 14;
     private static final int MAX_SLICES = 1024;
-    /** The limit for the other stages. The task that writes the partitions has as many files open. */
+    /** The task limit for stages other than {@code KEYS}. The partitioning task opens up to this many files. */
     private static final int MAX_TASKS = 64;
 
     private static final int MIN_SORT_LONGS = 1 << 16;
     private static final int USUAL_SORT_LONGS = 1 << 21;
 
-    /** Documents that are no duplicates of each other however much they are alike, such as the parts of a book. */
+    /** Identifies documents that never count as duplicates of each other, such as the parts of one book. */
     @FunctionalInterface
     public interface Related {
         boolean test(long document, long other);
@@ -35,7 +36,7 @@ public record DuplicateSearch(SignatureSource source, SearchFolder folder, int g
         this(source, folder, group, DOCUMENTS_PER_TASK);
     }
 
-    /** In the order in which they must run. */
+    /** Returns the stages in execution order. */
     public List<SearchStage> stages() {
         return IntStream.range(0, source.deduplicators().size())
                 .boxed()
@@ -64,8 +65,9 @@ public record DuplicateSearch(SignatureSource source, SearchFolder folder, int g
     }
 
     /**
-     * The memory for one of so many concurrent tasks. Together they sort in at most a quarter of the heap. Within that, the memory
-     * grows with the square root of the corpus, so that a merge can read its runs in pieces of 256 KiB.
+     * Returns the sort buffer size of each of {@code concurrent} tasks. Together they use at most a quarter of the
+     * heap. Below that limit, the size grows with the square root of the corpus, so that a merge can read its runs in
+     * chunks of 256 KiB.
      */
     public int memoryLongs(int concurrent) {
         long share = Runtime.getRuntime().maxMemory() / 4 / concurrent / (2 * Long.BYTES);
@@ -74,10 +76,10 @@ public record DuplicateSearch(SignatureSource source, SearchFolder folder, int g
     }
 
     /**
-     * Runs a task. An interrupt of the thread ends it at its next read or write.
+     * Runs a task. An interrupt stops it at its next read or write.
      *
-     * @param attempt a name that no other attempt at the task has
-     * @param memoryLongs held in memory at a time, and once more while sorting
+     * @param attempt a unique name for this attempt
+     * @param memoryLongs the sort buffer size. Sorting needs a second buffer of this size.
      */
     public void run(SearchTask task, String attempt, int memoryLongs) throws IOException {
         folder.attempt(task, attempt, aside -> new SearchAttempt(this, task, aside, memoryLongs).run());

@@ -7,14 +7,14 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
-/** Which documents are duplicates, and by which deduplicator. Any thread may ask until it is closed. */
+/** The result of a duplicate search: which deduplicator dropped which documents. Thread-safe until closed. */
 public final class Duplicates implements Closeable {
-    /** Pairs that are known of a part of the inputs and a deduplicator. */
+    /** The maximum number of example pairs per input part and deduplicator. */
     public static final int PAIRS = 10;
 
     private final List<Marks> marks = new ArrayList<>();
 
-    /** @param folders with the {@link Marks} of each deduplicator */
+    /** @param folders one folder of {@link Marks} per deduplicator */
     Duplicates(List<Path> folders, SignatureSource source) throws IOException {
         try {
             for (Path folder : folders) {
@@ -26,7 +26,7 @@ public final class Duplicates implements Closeable {
         }
     }
 
-    /** Number, from 1, of the deduplicator that drops the document; 0 where it stays. */
+    /** Returns the 1-based number of the deduplicator that drops the document, or 0 if it is kept. */
     public int droppedBy(long document) {
         for (int i = 0; i < marks.size(); i++) {
             if (marks.get(i).isDropped(document)) {
@@ -37,11 +37,11 @@ public final class Duplicates implements Closeable {
     }
 
     /**
-     * The first documents of a part of the inputs that a deduplicator drops, each with the one that stays in its place.
-     * That one may be of another part, and a later deduplicator may have dropped it.
+     * Maps the first dropped documents of an input part to the documents kept instead. A kept document may belong to
+     * another part, and a later deduplicator may drop it.
      *
-     * @param deduplicator its number, from 1
-     * @param part from 0
+     * @param deduplicator the 1-based deduplicator number
+     * @param part the 0-based part index
      */
     public Map<Long, Long> pairs(int deduplicator, int part) {
         return marks.get(deduplicator - 1).pairs(part);

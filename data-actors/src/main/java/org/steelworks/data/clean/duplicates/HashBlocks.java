@@ -6,8 +6,8 @@ import java.util.stream.IntStream;
 import org.steelworks.data.clean.Likeness;
 
 /**
- * The pigeonhole of near hashes: bits that differ lie in at most as many blocks, so the other blocks agree. One mask for
- * every choice of those.
+ * Bit masks for finding near hashes. If two hashes differ in at most d bits, they agree in all but d blocks. There is
+ * one mask for each choice of agreeing blocks.
  */
 final class HashBlocks {
     private HashBlocks() {}

@@ -10,9 +10,10 @@ import org.steelworks.data.clean.Deduplicator;
 import org.steelworks.data.clean.Likeness;
 
 /**
- * The keys of one deduplicator by column, so that sorting one key does not read all signatures. Each slice of the signature files
- * has one file. It consists of blocks of documents, and a block holds one column after the other. A verified likeness has one more
- * column, with the position and length of each signature.
+ * Stores one deduplicator's keys by column, so that sorting by one key does not read whole signatures.
+ *
+ * <p>There is one file per slice of the signature files. It consists of blocks of documents, each in column-major
+ * order. {@link Likeness.Verified} adds a column with the position and length of each signature.
  */
 final class KeyTable {
     private static final String FILE = "keys";
@@ -39,7 +40,7 @@ final class KeyTable {
         LongFile get(Path file) throws IOException;
     }
 
-    /** @param folders of the slices */
+    /** @param folders one folder per slice */
     KeyTable(SignatureSource source, int deduplicator, List<Path> folders) {
         this.source = source;
         this.deduplicator = deduplicator;
@@ -63,7 +64,7 @@ final class KeyTable {
         return deduplicator.likeness() instanceof Likeness.AnyPairEqual ? deduplicator.signatureLongs(0) / 2 : 1;
     }
 
-    /** The longs of a key. */
+    /** The number of longs per key. */
     int width() {
         return width;
     }
@@ -145,7 +146,7 @@ final class KeyTable {
         }
     }
 
-    /** Reads a signature of a verified likeness from the file of its unit. */
+    /** Reads a full signature from its unit's file. Only for {@link Likeness.Verified}. */
     long[] signature(long document, OpenFiles files) throws IOException {
         int slice = slices.indexOf(document);
         long[] extent = new long[1];

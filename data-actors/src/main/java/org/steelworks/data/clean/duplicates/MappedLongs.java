@@ -10,7 +10,9 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import org.agrona.IoUtil;
 
-/** A long array in a file, zero at first. Its pages are the kernel's to keep or write out. One thread at a time writes. */
+/**
+ * A memory-mapped array of longs, initially zero, which the kernel can page out. Only one thread may write at a time.
+ */
 final class MappedLongs implements Closeable {
     private static final int SEGMENT_BITS = 26;
     private static final long SEGMENT = 1L << SEGMENT_BITS;
@@ -45,7 +47,7 @@ final class MappedLongs implements Closeable {
         return segments;
     }
 
-    /** A hole would be filled while mapped, and a full disk then ends the process instead of the write. */
+    /** Allocates the file up front. With a sparse file, a full disk would crash the process on a mapped write. */
     private static void fill(FileChannel channel, long bytes) throws IOException {
         ByteBuffer zeros = ByteBuffer.allocate(FILL_BYTES);
         for (long written = 0; written < bytes; ) {

@@ -11,14 +11,14 @@ import java.util.List;
 import java.util.PriorityQueue;
 
 /**
- * Sorts records of a few longs in bounded memory: full memories are sorted and written as runs, which are merged. Longs
- * compare as unsigned numbers, the first counts most. All runs share one file. Not thread-safe.
+ * An external merge sort for records of a few longs, compared lexicographically as unsigned numbers. Each full buffer
+ * is sorted and spilled as a run. All runs share one file. Not thread-safe.
  */
 final class RecordSorter implements Closeable {
     private static final int MIN_BUFFER_LONGS = 64;
     private static final int MAX_BUFFER_LONGS = 1 << 16;
     private static final int FIRST_RECORDS = 1024;
-    /** The places of 2,048 digits fit the first cache. */
+    /** The 2,048 offsets of a radix pass fit in the L1 cache. */
     private static final int DIGIT_BITS = 11;
 
     private final Path folder;
@@ -33,13 +33,13 @@ final class RecordSorter implements Closeable {
     private int runs;
 
     private int used;
-    /** Whether the last longs in memory are in order, as numbers of documents are that come one after the other. */
+    /** Whether the buffered records are already sorted by their last long, which is usual for document numbers. */
     private boolean lastRises = true;
 
     /**
-     * @param folder for the runs, which are removed by {@link #close}
-     * @param longs of a record
-     * @param memoryLongs held in memory, and once more while sorting
+     * @param folder receives the spill file, which {@link #close} deletes
+     * @param longs the number of longs per record
+     * @param memoryLongs the buffer size. Sorting needs a second buffer of this size.
      */
     RecordSorter(Path folder, int longs, int memoryLongs) {
         this(folder, longs, longs, memoryLongs);
@@ -54,9 +54,9 @@ final class RecordSorter implements Closeable {
         memory = new long[Math.min(capacity, FIRST_RECORDS * longs)];
     }
 
-    /** Records in their order. */
+    /** Iterates over the sorted records. */
     interface Sorted {
-        /** @param into takes the next record; unchanged at the end */
+        /** Copies the next record to {@code into}. At the end, returns false and leaves the array unchanged. */
         boolean next(long[] into) throws IOException;
     }
 
@@ -71,7 +71,7 @@ final class RecordSorter implements Closeable {
         used += longs;
     }
 
-    /** All records; nothing can be added after. */
+    /** Returns all records in order. No records may be added afterwards. */
     Sorted sorted() throws IOException {
         List<Run> open = new ArrayList<>(List.of(new MemoryRun()));
         memory = null;
@@ -117,10 +117,7 @@ final class RecordSorter implements Closeable {
         lastRises = true;
     }
 
-    /**
-     * Radix sort from the last digit to the first. The digits are laid over the bits in which records differ alone: a few
-     * passes for hashes of which a mask leaves a few blocks.
-     */
+    /** An LSD radix sort that skips bits that are equal in all records, so masked hashes need only a few passes. */
     private long[] sortedMemory() {
         long[] from = memory;
         long[] to = new long[used];
@@ -139,7 +136,7 @@ final class RecordSorter implements Closeable {
         return from;
     }
 
-    /** The bits that are not the same in a long of all records. */
+    /** Returns a mask of the bits of column {@code at} that vary between records. */
     private long differing(long[] records, int at) {
         long differing = 0;
         for (int i = at; i < used; i += longs) {
@@ -148,7 +145,7 @@ final class RecordSorter implements Closeable {
         return differing;
     }
 
-    /** Orders the records by one digit; those with the same one stay in their order. */
+    /** A stable counting sort by one digit. */
     private void distribute(long[] from, long[] to, int at, int shift, int[] places) {
         Arrays.fill(places, 0);
         for (int i = at; i < used; i += longs) {
@@ -197,7 +194,7 @@ final class RecordSorter implements Closeable {
         }
     }
 
-    /** A sorted sequence with its first record at hand. */
+    /** A sorted run whose current record is in {@code head}. */
     private abstract class Run {
         final long[] head = new long[longs];
         private long remaining;

@@ -13,7 +13,7 @@ import org.steelworks.data.clean.duplicates.SearchStage.Step;
 
 /** One attempt at a task of the search. {@link SearchStage.Step} says what each kind of task does. */
 final class SearchAttempt {
-    /** Each different hash with its first document. */
+    /** The file that lists each distinct hash with its first document. */
     private static final String DISTINCT = "distinct";
 
     private final DuplicateSearch search;
@@ -176,7 +176,7 @@ final class SearchAttempt {
         }
     }
 
-    /** @param kept the document that the report shows for the first one of a bucket */
+    /** @param kept maps a bucket's first document to the one reported as kept */
     private void markBuckets(Step step, LongUnaryOperator kept, Marks marks) throws IOException {
         readBuckets(step, (first, document) -> {
             if (mayDrop(document, first)) {

@@ -4,10 +4,10 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /**
- * Tasks of the duplicate search that can run at the same time, once all earlier stages are complete.
+ * Tasks of the duplicate search that can run concurrently once all earlier stages are complete.
  *
- * @param group the number of the inputs that are compared with each other
- * @param deduplicator within the group, from 0
+ * @param group the index of the group of inputs that are deduplicated together
+ * @param deduplicator the 0-based index within the group
  * @param size the number of tasks
  */
 public record SearchStage(int group, int deduplicator, Step step, int size) {

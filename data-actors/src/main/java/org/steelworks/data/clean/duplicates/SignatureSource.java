@@ -6,13 +6,13 @@ import java.util.function.IntFunction;
 import org.steelworks.data.clean.Deduplicator;
 
 /**
- * The signatures of all documents that are compared with each other, in the order of the inputs.
+ * The signatures of all documents that are deduplicated together, in input order.
  *
- * @param files the path of each file, which has the format of {@link Signatures}
- * @param contents the documents of each file
- * @param parts the documents of each part of the inputs for which example pairs are wanted
- * @param deduplicators whose signatures the files hold
- * @param related whether a document stays beside the one that would be kept for it
+ * @param files the path of each file, in the format of {@link Signatures}
+ * @param contents the document range of each file
+ * @param parts the document range of each input part for which example pairs are collected
+ * @param deduplicators the deduplicators that computed the signatures
+ * @param related identifies pairs of documents that must not count as duplicates
  */
 public record SignatureSource(
         IntFunction<Path> files,

@@ -10,15 +10,15 @@ import java.util.List;
 import org.steelworks.data.clean.Deduplicator;
 
 /**
- * A file with what deduplicators see of documents, one after the other: of each its number where it came from, then the
- * signatures of all deduplicators in a row, as big-endian longs.
+ * The signature file format. Each record holds a document's index in its source, followed by one signature per
+ * deduplicator. All values are big-endian longs.
  */
 public final class Signatures {
     private static final int BUFFER_BYTES = 1 << 16;
 
     private Signatures() {}
 
-    /** The bytes of one document. */
+    /** Encodes one document's record. */
     public static byte[] record(long index, List<long[]> signatures) {
         int longs = signatures.stream().mapToInt(signature -> signature.length).sum();
         ByteBuffer bytes = ByteBuffer.allocate((1 + longs) * Long.BYTES).putLong(index);
@@ -42,7 +42,7 @@ public final class Signatures {
         private int position;
         private int limit;
 
-        /** @param deduplicators whose signatures the file holds */
+        /** @param deduplicators the deduplicators that computed the file's signatures */
         public Reader(Path file, List<Deduplicator> deduplicators) throws IOException {
             this.file = file;
             this.deduplicators = deduplicators;
@@ -66,7 +66,7 @@ public final class Signatures {
             return position < limit;
         }
 
-        /** Reads the next document, and returns the number that it had where it came from. */
+        /** Reads the next record and returns the document's index in its source. */
         public long nextIndex() throws IOException {
             long index = peek();
             position++;

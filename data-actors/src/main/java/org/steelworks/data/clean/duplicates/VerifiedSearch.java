@@ -12,10 +12,13 @@ import org.steelworks.data.clean.Likeness;
  * partition of the buckets. Not thread-safe.
  */
 final class VerifiedSearch {
-    /** A bucket remembers its most recent kept documents. One that has more is held together by boilerplate. */
+    /** The number of recent kept documents stored per bucket. Larger buckets are caused by shared boilerplate. */
     private static final int BUCKET = 32;
 
-    /** Comparisons per document. Its buckets take turns, so that crowded ones cannot displace the others. */
+    /**
+     * The comparison limit per document. Its buckets are visited round-robin, so that large ones cannot use up the
+     * limit.
+     */
     private static final int COMPARISONS = 48;
 
     private final Likeness.Verified likeness;
@@ -32,7 +35,7 @@ final class VerifiedSearch {
 
     /** Receives a duplicate and the kept document that it resembles. */
     interface Sink {
-        /** Returns false if the document must not be dropped for that one. */
+        /** Returns false if {@code document} must not be dropped in favour of {@code kept}. */
         boolean drop(long document, long kept) throws IOException;
     }
 
@@ -42,9 +45,9 @@ final class VerifiedSearch {
     }
 
     /**
-     * @param partition all {@link Buckets} of its documents, in the order of the keys
-     * @param folder for temporary files
-     * @param memoryLongs held in memory at a time, and once more while sorting
+     * @param partition a {@link Buckets} file with all buckets of the partition's documents, in key order
+     * @param folder receives temporary files
+     * @param memoryLongs the sort buffer size. Sorting needs a second buffer of this size.
      */
     void search(Path partition, Path folder, int memoryLongs, Sink sink) throws IOException {
         Path rings = folder.resolve("rings");

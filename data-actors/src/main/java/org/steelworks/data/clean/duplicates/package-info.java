@@ -1,2 +1,2 @@
-/** Finds documents that are alike, over all inputs, in files: memory does not grow with the corpus. */
+/** Finds duplicates across all inputs. The search works on disk, in bounded memory. */
 package org.steelworks.data.clean.duplicates;

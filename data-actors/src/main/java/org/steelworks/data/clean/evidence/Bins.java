@@ -1,11 +1,11 @@
 package org.steelworks.data.clean.evidence;
 
 /**
- * Bins of a histogram of values from 0: eight to each power of two, and one for 0. A value lies in
+ * Logarithmic histogram bins for non-negative values: eight per power of two, plus one for 0. A bin covers
  * {@code [lower(bin), lower(bin + 1))}.
  */
 public final class Bins {
-    /** Bits of a double below the three highest of its mantissa. */
+    /** Drops all but the top three bits of a double's mantissa. */
     private static final int DROPPED_BITS = 49;
 
     private Bins() {}
@@ -15,7 +15,7 @@ public final class Bins {
         return value <= 0 ? 0 : 1 + (int) (Double.doubleToLongBits(value) >>> DROPPED_BITS);
     }
 
-    /** The least value of a bin. */
+    /** The inclusive lower bound of a bin. */
     public static double lower(int bin) {
         return bin <= 0 ? 0 : Double.longBitsToDouble((long) (bin - 1) << DROPPED_BITS);
     }

@@ -3,16 +3,16 @@ package org.steelworks.data.clean.evidence;
 /**
  * A document that a mapper changed or a filter dropped.
  *
- * @param source file of the document
- * @param index of the document in it; in a unit's evidence counted from the unit's beginning
- * @param before part of the text that the operator was given
- * @param after the same part as it left it; null for a filter
+ * @param source the document's file
+ * @param index the document's index in the file, or in the unit for a unit's evidence
+ * @param before an excerpt of the operator's input
+ * @param after the corresponding excerpt of its output, or null for a filter
  */
 public record DropExample(String source, long index, String before, String after) {
     private static final int EXCERPT = 300;
     private static final int BEFORE_CHANGE = 80;
 
-    /** The part around the first difference. */
+    /** Creates an example with excerpts around the first difference. */
     static DropExample changed(String source, long index, String before, String after) {
         int same = 0;
         int shorter = Math.min(before.length(), after.length());

@@ -1,17 +1,17 @@
 package org.steelworks.data.clean.evidence;
 
-/** A document that a deduplicator dropped, and the one that stayed in its place. */
+/** A document that a deduplicator dropped, and the one kept instead. */
 public record DuplicatePair(Side dropped, Side kept) {
     /**
-     * One of the two.
+     * One document of the pair.
      *
-     * @param set name of its input set
+     * @param set the name of its input set
      * @param source its file
-     * @param index of the record in it, from 0
-     * @param text its beginning, as the deduplicator saw it
+     * @param index the 0-based record index in the file
+     * @param text the start of the deduplicator's input
      */
     public record Side(String set, String source, long index, String text) {
-        /** @param text as long as it is */
+        /** Shortens the full {@code text} to an excerpt. */
         public static Side of(String set, String source, long index, String text) {
             return new Side(set, source, index, DropExample.excerpt(text));
         }

@@ -8,21 +8,21 @@ import org.steelworks.data.clean.OperatorRecipe;
 import org.steelworks.data.clean.StatisticRange;
 
 /**
- * What the operators of a recipe did to some documents.
+ * Examples and statistics that show the effect of a recipe's operators, for the report.
  *
- * @param operators in the recipe's order
+ * @param operators one entry per operator, in recipe order
  */
 public record Evidence(List<OperatorEvidence> operators) {
     public Evidence {
         operators = List.copyOf(operators);
     }
 
-    /** Of no document. */
+    /** Returns empty evidence. */
     public static Evidence none(OperatorRecipe recipe) {
         return new Evidence(Collections.nCopies(recipe.operators().size(), OperatorEvidence.NONE));
     }
 
-    /** Both together; {@code later} is of documents behind these. */
+    /** Merges with {@code later}, whose documents must follow these in the input. */
     public Evidence plus(Evidence later, OperatorRecipe recipe) {
         List<OperatorEvidence> sums = new ArrayList<>();
         for (int i = 0; i < operators.size(); i++) {
@@ -31,7 +31,7 @@ public record Evidence(List<OperatorEvidence> operators) {
         return new Evidence(sums);
     }
 
-    /** The same with every document's number greater. */
+    /** Returns a copy with an offset added to every document index. */
     public Evidence moved(long by) {
         return new Evidence(
                 operators.stream().map(operator -> operator.moved(by)).toList());

@@ -12,9 +12,9 @@ import org.steelworks.data.clean.StatisticRange;
 import org.steelworks.data.clean.Verdict;
 import org.steelworks.data.document.Document;
 
-/** Watches a recipe at work on a few documents, such as a batch. Not thread-safe. */
+/** Collects examples and statistics while a recipe processes a batch of documents. Not thread-safe. */
 public final class EvidenceCollector implements OperatorRecipe.Observer {
-    /** A bound so high stands for none. */
+    /** An upper bound at or above this value means unbounded. */
     private static final double NO_BOUND = 9e18;
 
     private final List<List<DropExample>> examples = new ArrayList<>();
@@ -71,7 +71,7 @@ public final class EvidenceCollector implements OperatorRecipe.Observer {
         }
     }
 
-    /** UTF-8, with a backslash before each character that JSON escapes. */
+    /** Estimates the text's size in the output: its UTF-8 length plus one byte per JSON escape. */
     private static long outputBytes(String text) {
         long bytes = 0;
         for (byte b : text.getBytes(StandardCharsets.UTF_8)) {
@@ -90,7 +90,9 @@ public final class EvidenceCollector implements OperatorRecipe.Observer {
         return names;
     }
 
-    /** A failure must not quarantine the document: only the first one of a batch is asked about. */
+    /**
+     * Swallows failures. Only a batch's first dropped document is checked, so quarantining it would depend on batching.
+     */
     private static boolean keeps(Filter filter, String text) {
         try {
             return filter.look(text).keep();
@@ -99,7 +101,7 @@ public final class EvidenceCollector implements OperatorRecipe.Observer {
         }
     }
 
-    /** The documents nearest to one bound, kept and dropped ones apart, each in the order of their distance. */
+    /** The kept and the dropped documents nearest to one bound, each sorted by distance. */
     private static final class Nearest {
         private final List<Near> kept = new ArrayList<>();
         private final List<Near> dropped = new ArrayList<>();
@@ -136,7 +138,7 @@ public final class EvidenceCollector implements OperatorRecipe.Observer {
                 document.source(), document.index(), verdict.value(), verdict.keep(), DropExample.excerpt(text));
     }
 
-    /** What was seen. */
+    /** Returns the evidence collected so far. */
     public Evidence evidence() {
         List<OperatorEvidence> all = new ArrayList<>();
         for (int i = 0; i < ranges.length; i++) {

@@ -1,12 +1,12 @@
 package org.steelworks.data.clean.evidence;
 
 /**
- * A document whose statistic is near a bound.
+ * A document whose statistic is near a filter's bound.
  *
- * @param index as in {@link DropExample}
- * @param value of the statistic
- * @param kept whether the filter kept it
- * @param text its beginning
+ * @param index the document index, as in {@link DropExample}
+ * @param value the statistic's value
+ * @param kept whether the filter kept the document
+ * @param text the start of the document
  */
 public record Near(String source, long index, double value, boolean kept, String text) {
     Near moved(long by) {

@@ -10,16 +10,16 @@ import java.util.stream.Stream;
 import org.steelworks.data.clean.StatisticRange;
 
 /**
- * What one operator did to some documents; of bounded size. Parts that are added in the order of the documents give the same,
- * however the documents were cut into parts.
+ * A bounded summary of one operator's effect. Merging summaries in document order gives the same result for any
+ * batching. All components but {@code examples} apply only to filters.
  *
- * @param examples the first documents that it changed or dropped
- * @param bins of a filter: how many values lie in each of {@link Bins}
- * @param labels of a filter that finds names: how many documents have each, of the first names in the alphabet
- * @param low of a filter: documents nearest to its lower bound, kept ones and dropped ones
- * @param high the same of its upper bound
- * @param droppedBytes of a filter: the bytes that the dropped texts would have in the output
- * @param firstDroppedBy of a filter: its name and those of the later filters that would also drop the first example
+ * @param examples the first documents changed or dropped
+ * @param bins the number of values in each of the {@link Bins}
+ * @param labels the number of documents per label, limited to the alphabetically first labels
+ * @param low the kept and dropped documents nearest to the lower bound
+ * @param high the kept and dropped documents nearest to the upper bound
+ * @param droppedBytes the size that the dropped texts would have in the output
+ * @param firstDroppedBy the names of this filter and of the later filters that would also drop the first example
  */
 public record OperatorEvidence(
         List<DropExample> examples,
@@ -42,11 +42,11 @@ public record OperatorEvidence(
         labels = Collections.unmodifiableMap(new TreeMap<>(labels));
         low = List.copyOf(low);
         high = List.copyOf(high);
-        // units of an earlier version have neither
+        // Absent in units written by an earlier release.
         firstDroppedBy = firstDroppedBy == null ? List.of() : List.copyOf(firstDroppedBy);
     }
 
-    /** @param range of a filter, else null */
+    /** @param range the filter's range, or null for other operators */
     OperatorEvidence plus(OperatorEvidence later, StatisticRange range) {
         List<DropExample> first = Stream.concat(examples.stream(), later.examples.stream())
                 .limit(EXAMPLES)
@@ -68,7 +68,9 @@ public record OperatorEvidence(
                 firstDroppedBy.isEmpty() ? later.firstDroppedBy : firstDroppedBy);
     }
 
-    /** Adds to the documents with a name; those of the first names are all counted, however they come. */
+    /**
+     * Adds to a label's count. Evicting the alphabetically last label keeps the other counts exact in any input order.
+     */
     static void count(TreeMap<String, Long> labels, String label, long documents) {
         labels.merge(label, documents, Long::sum);
         if (labels.size() > LABELS) {
@@ -81,7 +83,7 @@ public record OperatorEvidence(
         for (boolean kept : new boolean[] {true, false}) {
             Stream.concat(earlier.stream(), later.stream())
                     .filter(near -> near.kept() == kept)
-                    // stable: of those equally near the first
+                    // The sort is stable, so the earlier document wins a tie.
                     .sorted(Comparator.comparingDouble(near -> Math.abs(near.value() - bound)))
                     .limit(NEAREST)
                     .forEach(nearest::add);

@@ -1,2 +1,2 @@
-/** What a cleaning shows of its operators: distributions, texts near the bounds, examples. */
+/** Per-operator data for the preprocessing report: histograms, texts near the filter bounds, and examples. */
 package org.steelworks.data.clean.evidence;

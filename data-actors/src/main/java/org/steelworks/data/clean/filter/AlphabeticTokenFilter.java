@@ -11,9 +11,9 @@ public final class AlphabeticTokenFilter extends RangeFilter {
     private final ToIntFunction<String> tokens;
 
     /**
-     * Both bounds inclusive.
+     * Both bounds are inclusive.
      *
-     * @param tokens counts the tokens of a text; safe for any thread
+     * @param tokens a thread-safe token counter
      */
     public AlphabeticTokenFilter(ToIntFunction<String> tokens, double minRatio, double maxRatio) {
         super(NAME, new StatisticRange("alpha_token_ratio", "min_ratio", minRatio, "max_ratio", maxRatio));

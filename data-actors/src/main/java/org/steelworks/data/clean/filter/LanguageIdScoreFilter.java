@@ -8,8 +8,8 @@ import org.steelworks.data.clean.Verdict;
 import org.steelworks.text.PythonText;
 
 /**
- * Keeps texts of some languages of which a model is sure enough ({@code lang_score}, and the language as {@code lang}). The
- * model sees the text in lower case, on one line.
+ * Keeps texts that a model assigns to an allowed language with enough confidence. Reports {@code lang_score} and
+ * {@code lang}. The model's input is lowercased and joined into one line.
  */
 public final class LanguageIdScoreFilter extends RangeFilter {
     public static final String NAME = "language_id_score_filter";
@@ -18,17 +18,17 @@ public final class LanguageIdScoreFilter extends RangeFilter {
     private final List<String> languages;
 
     /**
-     * What a model finds.
+     * A language prediction.
      *
-     * @param name empty where it finds nothing
-     * @param score how sure it is, 0 where it finds nothing
+     * @param name the language, or empty if there is no prediction
+     * @param score the confidence, or 0 if there is no prediction
      */
     public record Language(String name, double score) {}
 
     /**
-     * @param model of a line, safe for any thread
-     * @param languages that are kept; none for all
-     * @param minScore inclusive
+     * @param model a thread-safe classifier of one line
+     * @param languages the languages to keep, or empty for all
+     * @param minScore the inclusive minimum confidence
      */
     public LanguageIdScoreFilter(Function<String, Language> model, List<String> languages, double minScore) {
         super(NAME, new StatisticRange("lang_score", "min_score", minScore, "max_score", Double.POSITIVE_INFINITY));

@@ -7,7 +7,10 @@ import org.steelworks.data.clean.WordSplit;
 import org.steelworks.text.PythonText;
 import org.steelworks.text.SpecialCharacters;
 
-/** Words that a model finds, as Data-Juicer's filters count them: without special characters around. */
+/**
+ * Splits a text with a tokenizer model and strips special characters from both ends of each word, like Data-Juicer's
+ * filters.
+ */
 final class ModelWords {
     private ModelWords() {}
 
@@ -22,7 +25,7 @@ final class ModelWords {
         return count[0];
     }
 
-    /** The words in order, in lower case, as numbers: equal numbers are equal words. */
+    /** Returns the IDs of the lowercased words in order. Equal words have equal IDs. */
     static int[] numbered(WordSplit split, String text) {
         Map<String, Integer> numbers = new HashMap<>();
         IntStream.Builder words = IntStream.builder();

@@ -1,6 +1,6 @@
 package org.steelworks.data.clean.filter;
 
-/** Counts runs of n items, such as characters or numbered words, without making an object of each. */
+/** Counts n-grams of code points or word IDs with a rolling hash, without allocating per n-gram. */
 final class NGrams {
     /** Odd multiplier of the polynomial hash, about 2^64 divided by the golden ratio. */
     private static final long MULTIPLIER = 0x9E3779B97F4A7C15L;
@@ -8,15 +8,15 @@ final class NGrams {
     private NGrams() {}
 
     /**
-     * How often each distinct n-gram occurs, in no order; the rest of the array is 0.
+     * Counts the occurrences of each distinct n-gram.
      *
-     * @param items at least n
-     * @return one element per n-gram
+     * @param items at least n items
+     * @return one element per n-gram position, holding the count at the first occurrence and 0 at repeats
      */
     static int[] frequencies(int[] items, int n) {
         int grams = items.length - n + 1;
         int mask = Integer.highestOneBit(grams) * 4 - 1;
-        // Place of an n-gram's first start plus one; 0 is free. Beside it the hash, so that others are rarely compared.
+        // An open-addressing table of first positions plus one, where 0 is empty. Stored hashes avoid most comparisons.
         int[] firstStart = new int[mask + 1];
         int[] hashes = new int[mask + 1];
         int[] frequency = new int[grams];

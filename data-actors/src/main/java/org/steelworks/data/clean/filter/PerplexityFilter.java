@@ -15,9 +15,9 @@ public final class PerplexityFilter extends RangeFilter {
     private final ToDoubleFunction<String> perplexity;
 
     /**
-     * @param perplexity of a text, safe for any thread
-     * @param minPpl inclusive
-     * @param maxPpl inclusive
+     * Both bounds are inclusive.
+     *
+     * @param perplexity a thread-safe function that scores a text
      */
     public PerplexityFilter(ToDoubleFunction<String> perplexity, double minPpl, double maxPpl) {
         super(NAME, new StatisticRange("perplexity", "min_ppl", minPpl, "max_ppl", maxPpl));

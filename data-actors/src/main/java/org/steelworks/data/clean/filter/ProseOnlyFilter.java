@@ -16,22 +16,22 @@ import org.steelworks.text.Verbatim;
 public final class ProseOnlyFilter extends RangeFilter {
     private static final int WORD_LETTERS = 5;
 
-    /** The ratio is that of a text with so many clean characters added, because a few marks dominate a short sentence. */
+    /** Smooths the ratio as if this many clean characters were added, because a few marks dominate a short sentence. */
     private static final int ALLOWANCE = 10;
 
-    /** A text with fewer than one letter or digit in so many visible characters is not code, whatever its layout. */
+    /** A text with more visible characters per letter or digit than this is not code, whatever its layout. */
     private static final int CHARACTERS_PER_LETTER = 20;
 
-    /** Neither is a text that is so many times as long as its distinct lines. */
+    /** A text that is more than this many times as long as its distinct lines is not code. */
     private static final int MOST_REPEATS = 5;
 
-    /** The filters of a recipe ask for the prose of the same text one after the other. */
+    /** Caches the last result, because consecutive filters analyze the same text. */
     private static final ThreadLocal<WeakReference<Prose>> LAST =
             ThreadLocal.withInitial(() -> new WeakReference<>(null));
 
     private final Filter filter;
 
-    /** What is measured of {@code whole}, and the factor of the ratio. */
+    /** The condensed {@code text} that is measured instead of {@code whole}, and the weight applied to the ratio. */
     private record Prose(String whole, String text, double weight) {}
 
     public ProseOnlyFilter(Filter filter) {

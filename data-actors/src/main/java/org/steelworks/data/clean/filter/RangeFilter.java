@@ -3,7 +3,7 @@ package org.steelworks.data.clean.filter;
 import org.steelworks.data.clean.Filter;
 import org.steelworks.data.clean.StatisticRange;
 
-/** A filter by one statistic, of which a range is kept; what is left to each is how it measures a text. */
+/** Base class of filters that keep a range of one statistic. Subclasses compute the statistic. */
 abstract class RangeFilter implements Filter {
     private final String name;
     private final StatisticRange range;

@@ -12,17 +12,15 @@ public final class WordRepetitionFilter extends RangeFilter {
     private final int repLen;
 
     /**
-     * Words between blanks.
+     * Splits words at white space. Both bounds are inclusive.
      *
-     * @param repLen words of an n-gram, at least 1
-     * @param minRatio inclusive
-     * @param maxRatio inclusive
+     * @param repLen the number of words per n-gram, at least 1
      */
     public WordRepetitionFilter(int repLen, double minRatio, double maxRatio) {
         this(repLen, minRatio, maxRatio, Words::numbered);
     }
 
-    /** The same of other words. */
+    /** Splits words with the given tokenizer. */
     public WordRepetitionFilter(WordSplit split, int repLen, double minRatio, double maxRatio) {
         this(repLen, minRatio, maxRatio, text -> ModelWords.numbered(split, text));
     }

@@ -5,7 +5,10 @@ import org.steelworks.text.Numbering;
 import org.steelworks.text.PythonText;
 import org.steelworks.text.SpecialCharacters;
 
-/** Words as Data-Juicer's filters count them: between spaces, line feeds and tabs, without special characters around. */
+/**
+ * Splits a text at spaces, line feeds and tabs, and strips special characters from both ends of each word, like
+ * Data-Juicer's filters.
+ */
 final class Words {
     private final char[] text;
     private final Numbering words;
@@ -45,7 +48,7 @@ final class Words {
         return c == ' ' || c == '\n' || c == '\t';
     }
 
-    /** The words in order, in lower case, as numbers: equal numbers are equal words. */
+    /** Returns the IDs of the lowercased words in order. Equal words have equal IDs. */
     static int[] numbered(String text) {
         return new Words(text.toCharArray()).numbered();
     }
@@ -68,7 +71,7 @@ final class Words {
         for (int i = from; i < to; i++) {
             char c = text[i];
             if (c >= 'A' && c <= 'Z') {
-                // the array is a copy of the document; whatever else is in the word, capitals of ASCII become these
+                // Lowercasing ASCII needs no context, and the array is a copy, so do it in place.
                 text[i] = (char) (c + ('a' - 'A'));
             } else {
                 lowers |= c >= 0x80 && PythonText.mayLower(c);

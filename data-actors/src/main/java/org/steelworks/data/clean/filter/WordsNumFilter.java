@@ -10,12 +10,12 @@ public final class WordsNumFilter extends RangeFilter {
 
     private final ToIntFunction<String> words;
 
-    /** Words between blanks. Both bounds inclusive. */
+    /** Splits words at white space. Both bounds are inclusive. */
     public WordsNumFilter(long minNum, long maxNum) {
         this(minNum, maxNum, Words::count);
     }
 
-    /** Other words. Both bounds inclusive. */
+    /** Splits words with the given tokenizer. Both bounds are inclusive. */
     public WordsNumFilter(WordSplit split, long minNum, long maxNum) {
         this(minNum, maxNum, text -> ModelWords.count(split, text));
     }

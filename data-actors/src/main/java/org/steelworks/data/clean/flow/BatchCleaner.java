@@ -24,9 +24,9 @@ import org.steelworks.data.read.unit.Unit;
 import org.steelworks.data.read.unit.UnitTally;
 import org.steelworks.text.CharBuilder;
 
-/** Makes documents of a batch of lines and runs the recipe on them. Safe for any thread. */
+/** Parses a batch of lines into documents and runs the recipe on them. Thread-safe. */
 final class BatchCleaner {
-    /** Key of a document's number, which is counted from the unit's beginning until units are put together. */
+    /** The trace key of a document's index, which is relative to its unit until the units are merged. */
     static final String INDEX = "index";
 
     static final String KEPT = "kept";
@@ -44,8 +44,8 @@ final class BatchCleaner {
     private final boolean abortsFile;
 
     /**
-     * @param sample which documents are traced, where any are
-     * @param nanoClock such as {@code System::nanoTime}
+     * @param sample selects the documents to trace, if tracing is on
+     * @param nanoClock a clock such as {@code System::nanoTime}
      */
     BatchCleaner(PreparePlan plan, Unit unit, TraceSample sample, LongSupplier nanoClock) {
         this.set = plan.set(unit).name();
@@ -89,7 +89,7 @@ final class BatchCleaner {
         try {
             outcome = work.measured.recipe().run(document, work.evidence, traced);
         } catch (RuntimeException | StackOverflowError e) {
-            // One document must not end days of cleaning; it is counted, kept by its place, and shown with the cause.
+            // One document must not abort a long job, so quarantine it with its location and the cause.
             work.quarantine(line, "an operator failed on the text: " + e, false);
             return;
         }
@@ -99,7 +99,7 @@ final class BatchCleaner {
         }
     }
 
-    /** The growing result of one batch. */
+    /** Accumulates the result of one batch. */
     private final class Work {
         private final MeasuredRecipe measured = new MeasuredRecipe(recipe, nanoClock);
         private final EvidenceCollector evidence = new EvidenceCollector(recipe);
@@ -125,7 +125,7 @@ final class BatchCleaner {
             }
         }
 
-        /** Conversion alone keeps the record without a text; operators would have nothing to look at. */
+        /** Keeps a record whose text is null. Only used if the recipe has no operators. */
         void noText() {
             seen++;
             kept++;
@@ -164,7 +164,7 @@ final class BatchCleaner {
         }
     }
 
-    /** Makes the trace of a kept document that of a dropped one. */
+    /** Changes a kept document's trace entry to mark it as dropped. */
     static void drop(ObjectNode trace, String by) {
         trace.put(KEPT, false);
         trace.put(DROPPED_BY, by);

@@ -6,11 +6,11 @@ import java.io.UncheckedIOException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 
-/** A result that a thread of its own makes while this one goes on. When it is closed, that thread has ended its work. */
+/** A computation on a background thread. {@link #close} waits for it to finish. */
 final class Beside<T> implements Closeable {
     private final CompletableFuture<T> result;
 
-    /** What makes the result. */
+    /** Computes the result. */
     interface Work<T> {
         T make() throws IOException;
     }
@@ -30,14 +30,14 @@ final class Beside<T> implements Closeable {
                     }
                 },
                 task -> {
-                    // of its own, as all of a pool's threads could be waiting for one more
+                    // Use a dedicated thread. A pool could deadlock if all its threads waited for a queued task.
                     Thread made = new Thread(task, thread);
                     made.setDaemon(true);
                     made.start();
                 }));
     }
 
-    /** Waits for the result; what its making threw is thrown here. */
+    /** Waits for the result, and rethrows any failure. */
     T get() throws IOException {
         try {
             return result.join();
@@ -52,7 +52,7 @@ final class Beside<T> implements Closeable {
         }
     }
 
-    /** Waits for the end of the work, whatever comes of it. */
+    /** Waits for completion and ignores the outcome. */
     @Override
     public void close() {
         result.handle((made, failure) -> failure).join();

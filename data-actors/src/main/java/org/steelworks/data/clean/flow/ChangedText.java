@@ -2,21 +2,21 @@ package org.steelworks.data.clean.flow;
 
 import org.steelworks.core.html.Html;
 
-/** A text before and after an operator, with what differs marked. */
+/** Renders the difference between an operator's input and output as HTML. */
 final class ChangedText {
     private ChangedText() {}
 
-    /** The text before: what is gone from it stands in {@code del}. */
+    /** Renders the input, with the removed part in a {@code del} element. */
     static String before(String before, String after) {
         return marked(before, after, "del");
     }
 
-    /** The text after: what is new in it stands in {@code ins}. */
+    /** Renders the output, with the new part in an {@code ins} element. */
     static String after(String before, String after) {
         return marked(after, before, "ins");
     }
 
-    /** All between the common beginning and the common end of both. */
+    /** Wraps the part between the common prefix and the common suffix in a tag. */
     private static String marked(String text, String other, String mark) {
         int shorter = Math.min(text.length(), other.length());
         int from = 0;

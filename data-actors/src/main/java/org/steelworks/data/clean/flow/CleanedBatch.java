@@ -5,16 +5,17 @@ import org.steelworks.data.clean.evidence.Evidence;
 import org.steelworks.data.read.unit.UnitTally;
 
 /**
- * What became of a batch.
+ * The result of cleaning a batch.
  *
- * @param documents lines of the output, each with its end
- * @param quarantine likewise
- * @param traces of the documents that may be traced, in order
- * @param signatures of every kept document, as {@link org.steelworks.data.clean.duplicates.Signatures} has them
- * @param evidence of the recipe's operators
- * @param tally without operators
- * @param bytes read from disk for it
- * @param aborted whether the original's rules give up the rest of the file
+ * @param documents the output lines, each with its line feed
+ * @param quarantine the quarantine lines, each with its line feed
+ * @param traces the candidates for the trace sample, in order
+ * @param signatures the kept documents' signatures, in the format of
+ *     {@link org.steelworks.data.clean.duplicates.Signatures}
+ * @param evidence the operators' examples and statistics
+ * @param tally the record and operator counts
+ * @param bytes the number of bytes read from disk
+ * @param aborted whether the rest of the file is skipped, as Steel-LLM does after a bad record
  */
 record CleanedBatch(
         String documents,
@@ -30,10 +31,10 @@ record CleanedBatch(
     }
 
     /**
-     * What became of a document.
+     * One document's trace entry.
      *
-     * @param hash decides whether it is traced
-     * @param line with its end
+     * @param hash decides whether the entry is sampled
+     * @param line the JSON line, with its line feed
      */
     record TraceLine(long hash, String line) {}
 }

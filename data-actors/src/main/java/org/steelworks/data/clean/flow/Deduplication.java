@@ -17,22 +17,22 @@ import org.steelworks.data.read.unit.Unit;
 import org.steelworks.data.read.unit.UnitFolder;
 import org.steelworks.data.read.unit.UnitTally;
 
-/** The result of the duplicate search by unit. Any thread may ask until it is closed. */
+/** Looks up the result of the duplicate search by unit. Thread-safe until closed. */
 final class Deduplication implements Closeable {
     private final PreparePlan plan;
     private final UnitFolder folder;
     private final Map<Integer, UnitTally> tallies;
     private final Map<List<Deduplicator>, Group> groups = new LinkedHashMap<>();
-    /** What is compared, by number of the unit: asked once for every document. */
+    /** The deduplicated units by unit number. Queried for every document. */
     private final Map<Integer, Compared> compared = new HashMap<>();
 
-    /** A document that passed all operators before the deduplicators: its number among those of its unit. */
+    /** Locates a document by its index among the unit's documents that reached the deduplicators. */
     record Place(Unit unit, long document) {}
 
-    /** What is dropped, and what stays in its place. */
+    /** A dropped document and the one kept instead. */
     record Pair(Place dropped, Place kept) {}
 
-    /** A unit in its group, with the number that its first document has there. */
+    /** A unit's group, and the index of the unit's first document in that group. */
     private record Compared(Group group, long firstDocument) {
         int number(long document) {
             return group.found.droppedBy(firstDocument + document);
@@ -79,7 +79,7 @@ final class Deduplication implements Closeable {
         return new Signatures.Reader(signatureFile(unit), compared.get(unit.number()).group.deduplicators);
     }
 
-    /** By deduplicator the first documents of a set that it drops. */
+    /** Returns a set's first duplicate pairs, in one list per deduplicator. */
     List<List<Pair>> pairs(int set) {
         List<Deduplicator> deduplicators = plan.spec().sets().get(set).recipe().deduplicators();
         Group group = groups.get(deduplicators);
@@ -94,7 +94,7 @@ final class Deduplication implements Closeable {
         return pairs;
     }
 
-    /** The deduplicator that drops a document of a unit, by name; null where the document stays. */
+    /** Returns the name of the deduplicator that drops the document, or null if it is kept. */
     String droppedBy(Unit unit, long document) {
         int by = number(unit, document);
         return by == 0
@@ -102,7 +102,7 @@ final class Deduplication implements Closeable {
                 : compared.get(unit.number()).group.deduplicators.get(by - 1).name();
     }
 
-    /** Number, from 1, of that deduplicator; 0 where the document stays. */
+    /** Returns the 1-based number of the deduplicator that drops the document, or 0 if it is kept. */
     int number(Unit unit, long document) {
         Compared its = compared.get(unit.number());
         return its == null ? 0 : its.number(document);
@@ -113,7 +113,7 @@ final class Deduplication implements Closeable {
         return compared.containsKey(unit.number());
     }
 
-    /** What is told of a unit when its duplicates are gone. */
+    /** Returns the unit's counts after deduplication. */
     UnitTally tally(Unit unit) {
         UnitTally before = tallies.get(unit.number());
         Compared its = compared.get(unit.number());

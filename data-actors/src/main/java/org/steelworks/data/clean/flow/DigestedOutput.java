@@ -17,8 +17,8 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Semaphore;
 
 /**
- * Takes the SHA-256 of what is written, on a thread of its own: it would otherwise take as long as everything else that is done
- * to a result's bytes. One thread writes; what waits to be digested is bounded.
+ * An output stream that computes the SHA-256 of its content on a background thread, because hashing takes as long as
+ * all other processing of the output. Only one thread may write. The queue of unhashed chunks is bounded.
  */
 final class DigestedOutput extends FilterOutputStream {
     private static final int CHUNK_BYTES = 1 << 16;
@@ -33,7 +33,7 @@ final class DigestedOutput extends FilterOutputStream {
     });
     private byte[] chunk = new byte[CHUNK_BYTES];
     private int filled;
-    /** All chunks handed over so far; one that fails makes all that follow fail, the digest too. */
+    /** Completes when all submitted chunks are hashed. A failure propagates to later chunks and to the digest. */
     private CompletableFuture<Void> digested = CompletableFuture.completedFuture(null);
 
     private CompletableFuture<String> digest;
@@ -82,7 +82,7 @@ final class DigestedOutput extends FilterOutputStream {
         filled = 0;
     }
 
-    /** Closes what it writes to, and does not wait for the digest. */
+    /** Closes the underlying stream without waiting for the digest. */
     @Override
     public void close() throws IOException {
         if (closed) {
@@ -98,7 +98,7 @@ final class DigestedOutput extends FilterOutputStream {
         }
     }
 
-    /** Of all that was written, 64 hexadecimal digits; after {@link #close}. Waits for it. */
+    /** Waits for the digest and returns it as 64 hexadecimal digits. Call after {@link #close}. */
     String digest() {
         if (digest == null) {
             throw new IllegalStateException("the digest is not complete before the output is closed");

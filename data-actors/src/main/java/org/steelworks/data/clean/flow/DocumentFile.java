@@ -20,7 +20,7 @@ import org.steelworks.data.read.unit.UnitStore;
  * disk therefore holds only one part twice, and a kill loses only one part.
  */
 final class DocumentFile {
-    /** The length of a part, in units of the plan's size. */
+    /** The size of a part, as a multiple of the unit size. */
     static final int PART_UNITS = 16;
 
     private final List<Unit> units;
@@ -32,9 +32,9 @@ final class DocumentFile {
     private final StateFile<Position> state;
 
     /**
-     * What is durable in the file.
+     * The durably written part of the file.
      *
-     * @param duplicateBytes the text that was left out, by the name of the deduplicator
+     * @param duplicateBytes the bytes of dropped text, by deduplicator name
      * @param output null until the file is complete
      */
     record Position(int units, long bytes, Map<String, Long> duplicateBytes, PrepareReport.Output output) {}

@@ -32,7 +32,7 @@ final class DocumentText {
         out.append("\"}\n");
     }
 
-    /** Appends what stands for a character behind the backslash. */
+    /** Appends the part of an escape sequence that follows the backslash. */
     private static void escape(CharBuilder out, char c) {
         switch (c) {
             case '\n' -> out.append('n');

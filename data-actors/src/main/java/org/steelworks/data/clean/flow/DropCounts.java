@@ -7,13 +7,13 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 import org.steelworks.data.read.unit.OperatorTally;
 
-/** How many documents each operator of a cleaning dropped. */
+/** Counts the documents that each operator dropped. */
 public final class DropCounts {
     private static final int SHOWN = 3;
 
     private DropCounts() {}
 
-    /** By name, those that dropped most first; without those that dropped none. */
+    /** Returns the nonzero counts by operator name, largest first. */
     static Map<String, Long> of(PrepareReport report) {
         Map<String, Long> dropped = new TreeMap<>();
         for (PrepareReport.SetReport set : report.sets()) {
@@ -30,7 +30,10 @@ public final class DropCounts {
         return sorted;
     }
 
-    /** Such as {@code alphanumeric_filter (1,200), text_length_filter (31)}; empty where nothing was dropped. */
+    /**
+     * Formats the largest counts, such as {@code alphanumeric_filter (1,200), text_length_filter (31)}. Empty if
+     * nothing was dropped.
+     */
     public static String most(PrepareReport report) {
         return of(report).entrySet().stream()
                 .limit(SHOWN)

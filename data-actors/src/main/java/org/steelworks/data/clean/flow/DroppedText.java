@@ -15,10 +15,10 @@ import org.steelworks.data.clean.evidence.OperatorEvidence;
 import org.steelworks.data.read.input.ShownName;
 
 /**
- * How much text the filters and deduplicators dropped. A text counts with the bytes that it would have in the output.
+ * How much text the filters and deduplicators dropped, measured in output bytes.
  *
- * @param keptBytes of all documents in the output
- * @param causes the operators that dropped text, the largest loss first
+ * @param keptBytes the size of all texts in the output
+ * @param causes the operators that dropped text, largest loss first
  */
 public record DroppedText(long keptBytes, List<Cause> causes) {
     static final DroppedText NONE = new DroppedText(0, List.of());
@@ -27,7 +27,7 @@ public record DroppedText(long keptBytes, List<Cause> causes) {
     public static final String OPTION = "--skip-operator";
 
     private static final double HEAVY = 0.1;
-    /** A cause other than the largest is only shown from this share of the text. */
+    /** The minimum share of the text for showing a cause other than the largest. */
     private static final double NOTABLE = 0.02;
 
     private static final int EXCERPT = 80;
@@ -38,10 +38,10 @@ public record DroppedText(long keptBytes, List<Cause> causes) {
     }
 
     /**
-     * What one operator dropped.
+     * The text that one operator dropped.
      *
-     * @param place the file and number of the first dropped document; of a duplicate also those of the kept one
-     * @param example the start of that document, on one line
+     * @param place the file and number of the first dropped document and, for a duplicate, of the kept one
+     * @param example the start of the dropped document, on one line
      * @param skip this operator and the later filters that would also drop that document
      */
     public record Cause(String operator, long bytes, String place, String example, List<String> skip) {
@@ -54,7 +54,7 @@ public record DroppedText(long keptBytes, List<Cause> causes) {
         }
     }
 
-    /** @param duplicateBytes by the name of the deduplicator */
+    /** @param duplicateBytes the bytes of dropped text, by deduplicator name */
     static DroppedText of(
             long keptBytes,
             List<PrepareReport.SetReport> sets,
@@ -110,7 +110,7 @@ public record DroppedText(long keptBytes, List<Cause> causes) {
         return causes.stream().mapToLong(Cause::bytes).sum();
     }
 
-    /** The causes that the user must hear of; none unless more than a tenth of the text was dropped. */
+    /** Returns the causes to warn about. Empty unless more than a tenth of the text was dropped. */
     public List<Cause> heavyCauses() {
         if (share(droppedBytes()) <= HEAVY) {
             return List.of();
@@ -124,7 +124,7 @@ public record DroppedText(long keptBytes, List<Cause> causes) {
         return (double) bytes / Math.max(1, keptBytes + droppedBytes());
     }
 
-    /** So many bytes as a percentage of all text, with one decimal. */
+    /** Formats a byte count as a percentage of all text, with one decimal. */
     public String percent(long bytes) {
         return String.format(Locale.ROOT, "%.1f", 100 * share(bytes));
     }

@@ -2,16 +2,16 @@ package org.steelworks.data.clean.flow;
 
 import java.util.concurrent.CompletionException;
 
-/** What failed, out of what a future made of it, and what to tell of it. */
+/** Extracts the cause and message from a future's failure. */
 public final class FailureText {
     private FailureText() {}
 
-    /** The failure without the exception that futures put around it. */
+    /** Unwraps a {@code CompletionException}. */
     public static Throwable cause(Throwable failure) {
         return failure instanceof CompletionException && failure.getCause() != null ? failure.getCause() : failure;
     }
 
-    /** The message of {@link #cause}, or its kind where it has none. */
+    /** Returns the message of {@link #cause}, or its class name if it has no message. */
     public static String of(Throwable failure) {
         Throwable cause = cause(failure);
         return cause.getMessage() == null ? cause.toString() : cause.getMessage();

@@ -7,9 +7,9 @@ import org.steelworks.core.html.Html;
 import org.steelworks.data.clean.StatisticRange;
 import org.steelworks.data.clean.evidence.Bins;
 
-/** Draws how often a filter's statistic had which value, with the bounds between which texts are kept. */
+/** Draws an SVG histogram of a filter's statistic, with the filter's bounds. */
 final class Histogram {
-    /** Larger ones are none. */
+    /** A bound of at least this magnitude means unbounded. */
     static final double NO_BOUND = 9e18;
 
     private static final int BAR = 14;
@@ -18,12 +18,12 @@ final class Histogram {
     private static final int TOP = 18;
     private static final int BELOW = 40;
     private static final int LEAST_WIDTH = 280;
-    /** Bars from one label to the next: a power of two. */
+    /** The number of bars between axis labels. The value doubles over this distance. */
     private static final int LABEL_EVERY = 8;
 
     private final TreeMap<Integer, Long> bins;
     private final StatisticRange range;
-    /** The bin of the first bar behind that of 0, which has a place of its own. */
+    /** The first nonempty bin above zero. The bar for zero, if any, is drawn directly before it. */
     private final int second;
 
     private final boolean zero;
@@ -38,7 +38,7 @@ final class Histogram {
         bars = (zero ? 1 : 0) + (above == null ? 0 : this.bins.lastKey() - second + 1);
     }
 
-    /** @param bins of which there is one at least */
+    /** @param bins the counts by bin, which must not be empty */
     static void draw(Map<Integer, Long> bins, StatisticRange range, Html page) {
         new Histogram(bins, range).draw(page);
     }

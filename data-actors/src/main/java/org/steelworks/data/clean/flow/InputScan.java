@@ -21,17 +21,17 @@ import org.steelworks.data.read.unit.InputFile;
 import org.steelworks.text.encoding.Encoding;
 
 /**
- * Finds the raw files of the input sets, sorted by name within a path, and decides on their formats. A file that cannot be read
- * does not stop the others.
+ * Lists the raw files of the input sets, sorted by name within each path, and detects their formats. Unreadable files
+ * are skipped.
  *
- * @param files in the order of the output
- * @param notes files that were passed over, and why
+ * @param files the files in output order
+ * @param notes notes on skipped files and detected encodings
  */
 record InputScan(List<InputFile> files, List<String> notes) {
-    /** Causes that a failure names. */
+    /** The maximum number of causes in an error message. */
     private static final int NAMED = 3;
 
-    /** @param longest longest record read, in bytes */
+    /** @param longest the maximum record size in bytes */
     static InputScan of(List<InputSet> sets, ReadingRules rules, int longest, Consumer<Path> opening) {
         List<InputFile> files = new ArrayList<>();
         List<String> notes = new ArrayList<>();

@@ -12,13 +12,13 @@ import org.steelworks.data.read.unit.TextFiles;
 /**
  * Raw files that become one file of cleaned documents.
  *
- * @param name of the set; its documents go to {@code name.jsonl}
- * @param paths files, and folders that are read with all below them
- * @param format of all the files
- * @param textField where plain records keep their text
+ * @param name the set's name. Its documents go to {@code name.jsonl}.
+ * @param paths files, and folders that are read recursively
+ * @param format the format of all files
+ * @param textField the field that holds a plain record's text
  * @param texts how text files are read
- * @param recipe the operators; may have none, then texts are converted only
- * @param recipeDigest identifies the recipe with its parameters: work done under another one is not reused
+ * @param recipe the operators. If there are none, the texts are only converted.
+ * @param recipeDigest identifies the recipe and its parameters. Work done under another digest is not reused.
  */
 public record InputSet(
         String name,
@@ -36,7 +36,10 @@ public record InputSet(
         this(name, paths, format, TextField.TEXT, TextFiles.USUAL, recipe, recipeDigest);
     }
 
-    /** Characters of the longest document made of a text file; a tenth of what filters let through is left for what mappers add. */
+    /**
+     * The maximum length in characters of a document split from a text file. It is 90% of the filters' limit, since
+     * mappers may add text.
+     */
     public int longestDocument() {
         int kept = recipe.longestDocument();
         return kept == Integer.MAX_VALUE ? kept : Math.max(1, kept / 10 * 9);

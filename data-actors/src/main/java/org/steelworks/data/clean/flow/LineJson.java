@@ -7,7 +7,7 @@ import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
 
-/** Reads the lines that units have left: JSON objects, whose texts are as long as documents are. Safe for any thread. */
+/** Parses the JSON lines of unit files, with no limit on string length. Thread-safe. */
 final class LineJson {
     private static final ObjectReader JSON = JsonMapper.builder(JsonFactory.builder()
                     .streamReadConstraints(StreamReadConstraints.builder()

@@ -14,14 +14,14 @@ import org.steelworks.data.clean.Verdict;
 import org.steelworks.data.read.unit.OperatorTally;
 
 /**
- * A recipe whose operators count what passes them and the time they take. Not thread-safe: every batch has its own, as counts
- * that threads share cost more than some operators.
+ * Wraps a recipe's operators to count documents and measure time. Not thread-safe: each batch has its own instance,
+ * because shared counters would cost more than some operators.
  */
 final class MeasuredRecipe {
     private final List<Meter> meters = new ArrayList<>();
     private final OperatorRecipe recipe;
 
-    /** @param nanoClock such as {@code System::nanoTime} */
+    /** @param nanoClock a clock such as {@code System::nanoTime} */
     MeasuredRecipe(OperatorRecipe original, LongSupplier nanoClock) {
         List<Operator> operators = new ArrayList<>();
         for (Operator operator : original.operators()) {
@@ -90,7 +90,7 @@ final class MeasuredRecipe {
         }
     }
 
-    /** Counts the signatures; what is dropped is known only when all documents have theirs. */
+    /** Counts every document as kept, since duplicates are only found later. */
     private record MeasuredDeduplicator(Deduplicator deduplicator, Meter meter) implements Deduplicator {
         @Override
         public String name() {

@@ -5,11 +5,11 @@ import java.util.Locale;
 import java.util.Optional;
 import org.steelworks.data.read.unit.UnitTally;
 
-/** Why a cleaning left no document. */
+/** Explains why a preprocessing job kept no documents. */
 public final class NothingKept {
     private NothingKept() {}
 
-    /** The causes, those that took most first; empty where something was kept. */
+    /** Describes the causes, largest first. Returns empty if any document was kept. */
     public static Optional<String> sentence(PrepareReport report) {
         UnitTally total = report.total();
         if (total.kept() > 0) {

@@ -2,7 +2,7 @@ package org.steelworks.data.clean.flow;
 
 import java.nio.file.Path;
 
-/** Another cleaning has the output folder now. */
+/** Another preprocessing job holds the lock on the output folder. */
 public final class OutputInUse extends PrepareFailure {
     private static final long serialVersionUID = 1L;
 

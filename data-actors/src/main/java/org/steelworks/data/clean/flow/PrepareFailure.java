@@ -1,6 +1,9 @@
 package org.steelworks.data.clean.flow;
 
-/** Cleaning cannot go on; the message says what, where, why and what to do. Work done so far is kept and reused. */
+/**
+ * Preprocessing cannot continue. The message gives the location, cause and remedy. Finished work is kept for the next
+ * run.
+ */
 public class PrepareFailure extends RuntimeException {
     private static final long serialVersionUID = 1L;
 

@@ -23,8 +23,9 @@ import org.steelworks.data.read.unit.UnitStore;
 import org.steelworks.data.read.unit.UnitTally;
 
 /**
- * The stream of one unit: batches of records, cleaned in parallel, written in the order of the file. In memory are at most
- * {@code parallelism} + 3 batches, each of 256 KiB or one record. The files depend on the unit and the rules alone.
+ * Streams one unit: reads batches of records, cleans them in parallel, and writes them in input order. At most
+ * {@code parallelism} + 3 batches are in memory, each of 256 KiB or one record. The output depends only on the unit and
+ * the rules.
  */
 public final class PrepareFlow {
     private static final String BLOCKING = "pekko.actor.default-blocking-io-dispatcher";
@@ -36,7 +37,7 @@ public final class PrepareFlow {
     private final LongSupplier nanoClock;
     private final SharedKillSwitch aborted = KillSwitches.shared("prepare");
 
-    /** @param cleaning runs the operators; its threads are the processors that cleaning may use */
+    /** @param cleaning runs the operators. Its thread count limits CPU use. */
     public PrepareFlow(
             PreparePlan plan, UnitFolder folder, UnitStore store, Executor cleaning, LongSupplier nanoClock) {
         this.plan = plan;
@@ -47,12 +48,13 @@ public final class PrepareFlow {
     }
 
     /**
-     * Cleans a unit; on success its files are in place under their names. Returns at once. A failure is the first
-     * exception of reading, cleaning or writing, or a {@link PrepareFailure} where a model file of the recipe has changed
-     * before or during the unit; what was written then is removed.
+     * Starts cleaning a unit and returns immediately. On success, the unit's files have their final names.
      *
-     * @param attempt names the files until they are complete; no other attempt at the unit, here or elsewhere, has the same
-     * @param bytesRead told of every batch's bytes on disk, on a thread of the stream
+     * <p>The result fails with the first error in reading, cleaning or writing, or with a {@link PrepareFailure} if a
+     * model file has changed. The partial output is then deleted.
+     *
+     * @param attempt names the temporary files, and must be unique across nodes
+     * @param bytesRead receives each batch's size on disk, on a stream thread
      */
     public CompletionStage<UnitTally> run(Unit unit, String attempt, ActorSystem<?> system, LongConsumer bytesRead) {
         TraceSample sample = new TraceSample(plan.spec().traceDocuments());
@@ -86,7 +88,7 @@ public final class PrepareFlow {
                         reader -> guarded(reader::next),
                         UnitReader::close)
                 .mapAsync(
-                        // one more than are cleaned at a time: a thread that is done has its next batch at once
+                        // Queue one extra batch, so that a thread that finishes does not wait.
                         plan.spec().parallelism() + 1,
                         batch -> CompletableFuture.supplyAsync(() -> cleaner.clean(batch), cleaning))
                 .takeWhile(batch -> !batch.aborted(), true)

@@ -22,10 +22,11 @@ import org.steelworks.data.read.unit.UnitTally;
 import org.steelworks.text.encoding.Encoding;
 
 /**
- * The units of a specification.
+ * A preprocessing job, divided into units.
  *
- * @param digest of all that decides on the output and on the cuts: units done under another digest are not reused
- * @param earlierDigests the same plan under the rules of earlier releases, whose finished results stay valid
+ * @param digest covers everything that affects the output or the unit boundaries. Units done under another digest are
+ *     not reused.
+ * @param earlierDigests this plan's digests under the rules of earlier releases, whose finished results stay valid
  * @param peakBytes an estimate of the disk space that the job needs
  */
 public record PreparePlan(
@@ -40,7 +41,7 @@ public record PreparePlan(
 
     private static final int FIRST_RELEASED_VERSION = 2;
 
-    /** Looks at the inputs; throws {@link PrepareFailure} where they cannot be used. */
+    /** Scans the inputs. Throws {@link PrepareFailure} if they are unusable. */
     public static PreparePlan of(PrepareSpec spec) {
         return of(spec, path -> {});
     }

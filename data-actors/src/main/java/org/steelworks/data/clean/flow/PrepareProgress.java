@@ -3,15 +3,15 @@ package org.steelworks.data.clean.flow;
 import org.steelworks.core.reason.Reason;
 
 /**
- * How far a cleaning is.
+ * The progress of a preprocessing job.
  *
- * @param unitsDone of {@code unitsTotal}, those of an earlier, interrupted run included
- * @param bytesDone of {@code bytesTotal} on disk; falls back when a unit has to be done again
- * @param documents so far in finished units
- * @param kept so far in finished units
- * @param nodes where units are in work
- * @param heldUp why no unit is in work although some wait, a sentence; empty where that is not so
- * @param finishing how far the duplicate search or the publication is; empty before them
+ * @param unitsDone the finished units, including those of an interrupted earlier run
+ * @param bytesDone the input bytes read from disk. Decreases if a unit is retried.
+ * @param documents the documents read in finished units
+ * @param kept the documents kept in finished units
+ * @param nodes the number of nodes that are running units
+ * @param heldUp why no unit is running although some are pending, or empty
+ * @param finishing the progress of the duplicate search or publication, or empty before they start
  */
 public record PrepareProgress(
         int unitsDone,

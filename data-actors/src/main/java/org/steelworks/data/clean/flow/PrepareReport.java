@@ -5,15 +5,16 @@ import org.steelworks.data.clean.evidence.DuplicatePair;
 import org.steelworks.data.read.unit.UnitTally;
 
 /**
- * What a cleaning did; {@code report.json} holds the same. All but the times depends on the inputs and the rules alone.
+ * The report of a preprocessing job, stored as {@code report.json}. Apart from timings, it depends only on the inputs
+ * and rules.
  *
- * @param plan digest of inputs, recipes and rules
- * @param sets in the order of the specification
- * @param total of all sets, without operators
- * @param outputs every other file of the result
- * @param notes what else a user should know, a sentence each
- * @param quarantine causes, the commonest first
- * @param text how much of it was kept and dropped
+ * @param plan the digest of the inputs, recipes and rules
+ * @param sets one report per input set, in order
+ * @param total the counts over all sets, without operator counts
+ * @param outputs all other output files
+ * @param notes notes for the user, one sentence each
+ * @param quarantine the quarantine causes, most frequent first
+ * @param text the amounts of text kept and dropped
  */
 public record PrepareReport(
         String plan,
@@ -27,18 +28,18 @@ public record PrepareReport(
         sets = List.copyOf(sets);
         outputs = List.copyOf(outputs);
         notes = List.copyOf(notes);
-        // reports had none once, and are read to be replaced
+        // Absent in reports of earlier releases, which must stay readable.
         quarantine = quarantine == null ? List.of() : List.copyOf(quarantine);
         text = text == null ? DroppedText.NONE : text;
     }
 
     /**
-     * Why records are in quarantine.
+     * One reason for quarantining records.
      *
-     * @param count how many have that cause
-     * @param line of {@code quarantine.jsonl} where the first of them stands
-     * @param source file of the first
-     * @param excerpt beginning of the first
+     * @param count the number of records with this reason
+     * @param line the first such record's line in {@code quarantine.jsonl}
+     * @param source that record's input file
+     * @param excerpt the start of that record
      */
     public record Cause(String reason, long count, long line, String source, String excerpt) {
         Cause plusOne() {
@@ -47,20 +48,20 @@ public record PrepareReport(
     }
 
     /**
-     * What became of one input set.
+     * The results of one input set.
      *
-     * @param duplicates by deduplicator, in the recipe's order, the first documents that it dropped with what stayed
+     * @param duplicates the first duplicate pairs, in one list per deduplicator in recipe order
      */
     public record SetReport(
             String name, String recipe, int files, long bytes, UnitTally tally, List<List<DuplicatePair>> duplicates) {
         public SetReport {
-            // reports had none once, and are read to be replaced
+            // Absent in reports of earlier releases, which must stay readable.
             duplicates = duplicates == null
                     ? List.of()
                     : duplicates.stream().map(List::copyOf).toList();
         }
 
-        /** Those of an operator by its place in the recipe; none where it is no deduplicator. */
+        /** Returns the duplicate pairs of the operator at this index. Empty if it is not a deduplicator. */
         List<DuplicatePair> duplicates(int operator) {
             int deduplicator = operator - (tally.operators().size() - duplicates.size());
             return deduplicator < 0 ? List.of() : duplicates.get(deduplicator);
@@ -68,10 +69,10 @@ public record PrepareReport(
     }
 
     /**
-     * One file of the result.
+     * An output file.
      *
-     * @param file name in the output folder
-     * @param sha256 of its content, hexadecimal
+     * @param file its name in the output folder
+     * @param sha256 the hexadecimal digest of its content
      */
     public record Output(String file, long bytes, String sha256) {}
 

@@ -5,16 +5,16 @@ import java.util.List;
 import org.steelworks.data.read.record.ReadingRules;
 
 /**
- * What to clean, and how. The documents depend on {@code sets} and {@code rules} alone.
+ * The configuration of a preprocessing job. The output documents depend only on {@code sets} and {@code rules}.
  *
- * @param sets each becomes one file of documents; names differ
- * @param out folder for the results; created where it does not exist
- * @param rules treatment of defects
- * @param traceDocuments how many documents {@code trace.jsonl} has, at most {@link #LARGEST_SAMPLE}; 0 where it is not
- *     written, {@link #ALL} for every document
- * @param parallelism batches of records that are cleaned at a time
- * @param unitBytes length of a unit on disk
- * @param longestLine longest line read, in bytes; memory is bounded by a few of these per parallel batch
+ * @param sets the input sets, with distinct names. Each becomes one file of documents.
+ * @param out the output folder, created if necessary
+ * @param rules how malformed input is handled
+ * @param traceDocuments the number of documents in {@code trace.jsonl}, at most {@link #LARGEST_SAMPLE}. 0 disables the
+ *     trace, and {@link #ALL} traces every document.
+ * @param parallelism the number of batches cleaned concurrently
+ * @param unitBytes the size of a unit on disk
+ * @param longestLine the maximum line length in bytes. Each concurrent batch may use a few times this much memory.
  */
 public record PrepareSpec(
         List<InputSet> sets,
@@ -27,7 +27,7 @@ public record PrepareSpec(
     /** Every document is traced. */
     public static final int ALL = Integer.MAX_VALUE;
 
-    /** A sample's hashes are in memory, once for each unit in work. */
+    /** Limits memory use, since each running unit holds the hashes of a full sample. */
     public static final int LARGEST_SAMPLE = 1_000_000;
 
     public static final long DEFAULT_UNIT_BYTES = 16L << 20;
@@ -52,10 +52,10 @@ public record PrepareSpec(
     }
 
     /**
-     * How many documents to trace.
+     * Returns the number of documents to trace.
      *
-     * @param all every document, unless a sample is asked for
-     * @param sample so many; 0 for none in particular
+     * @param all whether to trace every document if no sample size is given
+     * @param sample the sample size, or 0 if not given
      */
     public static int documents(boolean all, int sample) {
         return sample > 0 ? sample : all ? ALL : 0;
@@ -66,12 +66,12 @@ public record PrepareSpec(
         return traceDocuments > 0;
     }
 
-    /** Whether every document is in it. */
+    /** Whether every document is traced. */
     public boolean tracesAll() {
         return traceDocuments == ALL;
     }
 
-    /** Corrected rules, no trace, usual sizes. */
+    /** Creates a spec with the corrected rules, no trace and default sizes. */
     public static PrepareSpec of(List<InputSet> sets, Path out, int parallelism) {
         return new PrepareSpec(
                 sets, out, ReadingRules.CORRECTED, 0, parallelism, DEFAULT_UNIT_BYTES, DEFAULT_LONGEST_LINE);
@@ -82,7 +82,7 @@ public record PrepareSpec(
         return withTraceOf(on ? ALL : 0);
     }
 
-    /** Traces so many documents. */
+    /** Traces a sample of the given size. */
     public PrepareSpec withTraceOf(int documents) {
         return new PrepareSpec(sets, out, rules, documents, parallelism, unitBytes, longestLine);
     }

@@ -3,15 +3,20 @@ package org.steelworks.data.clean.flow;
 import java.util.function.Consumer;
 import org.steelworks.core.reason.Reason;
 
-/** Told of progress, one call at a time, a few times per MiB of input; must return soon and not throw. */
+/**
+ * Receives progress a few times per MiB of input. Calls are never concurrent. They must return quickly and not throw.
+ */
 @FunctionalInterface
 public interface ProgressListener {
-    /** Tells nobody. */
+    /** Ignores all events. */
     ProgressListener NONE = progress -> {};
 
     void progress(PrepareProgress progress);
 
-    /** Comes before any progress: a warning about the size of the job, or what became of earlier work that is not resumed. */
+    /**
+     * Called before any progress, with a warning about the job's size or a notice about earlier work that is not
+     * resumed.
+     */
     default void notice(Reason reason) {}
 
     /** A listener for a console, which prints the notices. */
@@ -29,28 +34,25 @@ public interface ProgressListener {
         };
     }
 
-    /**
-     * What happened to a data node, which may get units, gets none for a reason, or is gone, or to a unit there; never told
-     * of the own process.
-     */
+    /** Receives events about data nodes and their units. Never called for in-process runs. */
     default void node(NodeNews news) {}
 
     /**
-     * What happened to a data node.
+     * An event about a data node.
      *
-     * @param node its address
-     * @param reason a sentence
+     * @param node the node's address
+     * @param reason a one-sentence description
      */
     record NodeNews(What what, String node, Reason reason) {}
 
-    /** Kinds of such news. */
+    /** The type of a node event. */
     enum What {
         JOINED,
         REFUSED,
         LOST,
-        /** A unit comes back from there, by no fault of its own, and is done elsewhere or later. */
+        /** The node returned a unit, which will run elsewhere or later. This does not count as a failure. */
         MOVED,
-        /** A unit failed there and is tried again. */
+        /** A unit failed on the node and will be retried. */
         FAILED
     }
 }

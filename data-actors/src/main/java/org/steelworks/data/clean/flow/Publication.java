@@ -21,11 +21,11 @@ import org.steelworks.data.read.unit.UnitStore;
 import org.steelworks.data.read.unit.UnitTally;
 
 /**
- * The last step of a cleaning, after the duplicate search. It first writes everything that needs the signatures, so that they can
- * be deleted before the documents are copied. The report is published last.
+ * The last step of preprocessing, after the duplicate search. It first writes everything that needs the signatures, so
+ * that they can be deleted before the documents are copied. The report is published last.
  */
 public final class Publication {
-    /** How many input sets are written at a time, at most. */
+    /** The maximum number of input sets written concurrently. */
     static final int MAX_WRITERS = 8;
 
     private final PreparePlan plan;
@@ -35,7 +35,7 @@ public final class Publication {
     private int unitsWritten;
     private final Map<Integer, UnitTally> tallies;
 
-    /** All of the result but its documents. */
+    /** Everything in the result except the documents. */
     private record Summary(
             List<PrepareReport.SetReport> reports,
             UnitTally total,
@@ -52,11 +52,10 @@ public final class Publication {
     }
 
     /**
-     * Publishes. Killed at any moment it can be resumed; until the report is there the result is not complete.
+     * Publishes the result, which is complete once the report exists. Can be resumed after a crash at any point.
      *
-     * @param progress receives the number of units that are written, one call at a time
-     * @throws PrepareFailure when no record of the inputs was a document, or a model file is another than when the cleaning
-     *     began
+     * @param progress receives the number of units written, one call at a time
+     * @throws PrepareFailure if the inputs contain no document, or a model file has changed since the job started
      */
     public PrepareReport publish(int threads, IntConsumer progress) throws IOException {
         refuseEmpty(total(tallies));
@@ -179,7 +178,7 @@ public final class Publication {
         return tallies.values().stream().map(t -> t.with(t.kept(), List.of())).reduce(UnitTally.NONE, UnitTally::plus);
     }
 
-    /** Reads them once more as a whole: what file systems say of a file that another machine changed can be old. */
+    /** Rereads the model files in full, because a shared file system may return stale metadata. */
     private void refuseOtherModels() {
         plan.spec().sets().stream()
                 .flatMap(set -> set.recipe().models().stream())

@@ -15,9 +15,9 @@ import org.steelworks.data.read.unit.UnitFolder;
 
 /** Why records are in quarantine, counted by cause. */
 final class QuarantineCauses {
-    /** A cause whose numbers differ is the same. */
+    /** Reasons that differ only in their numbers count as one cause. */
     private static final Pattern NUMBERS = Pattern.compile("[0-9]+");
-    /** More kinds than that are counted together. */
+    /** Causes beyond this number are counted together. */
     private static final int MOST = 100;
 
     private static final String OTHERS = "other causes";
@@ -27,7 +27,7 @@ final class QuarantineCauses {
 
     private QuarantineCauses() {}
 
-    /** Those of all units, the commonest first. */
+    /** Returns the causes over all units, most frequent first. */
     static List<PrepareReport.Cause> of(PreparePlan plan, UnitFolder folder) throws IOException {
         QuarantineCauses counted = new QuarantineCauses();
         for (Unit unit : plan.units()) {

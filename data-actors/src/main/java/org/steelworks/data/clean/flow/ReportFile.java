@@ -17,7 +17,7 @@ import org.steelworks.data.read.unit.OperatorTally;
 import org.steelworks.data.read.unit.UnitStore;
 import org.steelworks.data.read.unit.UnitTally;
 
-/** {@code report.json}: what a cleaning did, and the sign that its result is complete. */
+/** Reads and writes {@code report.json}, whose presence marks a preprocessing result as complete. */
 public final class ReportFile {
     private static final String NAME = "report.json";
     private static final String DETAIL = "detail";
@@ -33,7 +33,7 @@ public final class ReportFile {
         return out.resolve(NAME);
     }
 
-    /** The report in {@code out} if it is of that plan and all files are there with the lengths it names. */
+    /** Returns the report in {@code out} if it belongs to this plan and all output files have their recorded sizes. */
     public static Optional<PrepareReport> complete(Path out, String planDigest) throws IOException {
         Optional<PrepareReport> found = read(out);
         if (found.isEmpty() || !found.get().plan().equals(planDigest)) {
@@ -71,7 +71,7 @@ public final class ReportFile {
         store.publish(aside, out.resolve(NAME));
     }
 
-    /** The report in {@code out}, whatever it is of. */
+    /** Reads the report in {@code out}, regardless of its plan. */
     public static Optional<PrepareReport> read(Path out) throws IOException {
         Path file = out.resolve(NAME);
         if (!Files.exists(file)) {
@@ -88,7 +88,7 @@ public final class ReportFile {
         }
     }
 
-    /** What was read, and where the output was meanwhile: who writes here next can see whose documents these are. */
+    /** Records the input and output paths, so that a later job can tell where the folder's documents came from. */
     private static ObjectNode input(PrepareSpec spec) {
         ObjectNode input = JSON.createObjectNode();
         input.put("out", spec.out().toAbsolutePath().normalize().toString());

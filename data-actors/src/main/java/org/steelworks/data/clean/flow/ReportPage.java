@@ -21,10 +21,7 @@ import org.steelworks.data.clean.evidence.OperatorEvidence;
 import org.steelworks.data.read.unit.OperatorTally;
 import org.steelworks.data.read.unit.UnitTally;
 
-/**
- * The report for people: one page that needs nothing else. It holds no times, so that it depends on inputs and rules alone
- * like the documents.
- */
+/** Renders the report as a self-contained HTML page. It omits timings, so it depends only on the inputs and rules. */
 final class ReportPage {
     private static final int LABELS = 30;
 
@@ -34,9 +31,9 @@ final class ReportPage {
     record Part(PrepareReport.SetReport report, OperatorRecipe recipe, Evidence evidence) {}
 
     /**
-     * What is said of all sets.
+     * Totals over all input sets.
      *
-     * @param notes on files that were not read, a sentence each
+     * @param notes notes on the input files, one sentence each
      */
     record Whole(UnitTally total, List<PrepareReport.Cause> quarantine, List<String> notes) {}
 
@@ -78,7 +75,7 @@ final class ReportPage {
         }
     }
 
-    /** What was kept and what took the rest, in two sentences. */
+    /** Writes how many documents were kept and which operators dropped the rest. */
     private void kept(UnitTally total, List<Part> parts) {
         page.add(
                 "<p class=lead><b>%,d of %,d</b> documents were kept%s.",
@@ -218,7 +215,7 @@ final class ReportPage {
                 + "</div><pre" + mark + ">" + Html.escaped(side.text()) + "</pre>";
     }
 
-    /** The names that a filter found most often. */
+    /** Lists a filter's most frequent labels. */
     private void labels(Map<String, Long> counts) {
         if (counts.isEmpty()) {
             return;
@@ -259,7 +256,7 @@ final class ReportPage {
         page.add("</details>");
     }
 
-    /** Documents count from 0 in the files, from 1 for people. */
+    /** Formats a document's location, converting its 0-based index to a 1-based number. */
     private static String place(String source, long index) {
         return String.format(Locale.ROOT, "%s, document %,d", Html.escaped(source), index + 1);
     }

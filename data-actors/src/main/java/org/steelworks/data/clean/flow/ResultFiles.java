@@ -10,12 +10,12 @@ import org.steelworks.data.read.unit.UnitStore;
 
 /** The files of a result. They are written in the units' folder, and moved to the output folder when all are complete. */
 record ResultFiles(UnitFolder folder, UnitStore store) {
-    /** What is in a file. */
+    /** Writes a file's content. */
     interface Content {
         void writeTo(OutputStream out) throws IOException;
     }
 
-    /** Where the file of that name is until it is published. */
+    /** Returns the file's staging path, used until it is published. */
     Path aside(String name) {
         return folder.folder().resolve(name + ".whole");
     }

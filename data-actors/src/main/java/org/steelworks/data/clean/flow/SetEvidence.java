@@ -20,7 +20,7 @@ import org.steelworks.data.read.unit.Unit;
 import org.steelworks.data.read.unit.UnitFolder;
 import org.steelworks.data.read.unit.UnitTally;
 
-/** What is shown of an input set: what its units leave as evidence, and duplicates beside what stays in their place. */
+/** Gathers an input set's operator evidence and example duplicate pairs for the report. */
 final class SetEvidence {
 
     private final PreparePlan plan;
@@ -35,7 +35,7 @@ final class SetEvidence {
         this.duplicates = duplicates;
     }
 
-    /** What the operators did to the documents of every input set; it needs no duplicates. */
+    /** Merges the units' evidence for each input set. Does not depend on the duplicate search. */
     static List<Evidence> ofSets(PreparePlan plan, UnitFolder folder, Map<Integer, UnitTally> tallies)
             throws IOException {
         UnitStarts starts = UnitStarts.of(plan, tallies, UnitTally::records);
@@ -53,7 +53,7 @@ final class SetEvidence {
         return sets;
     }
 
-    /** By deduplicator the first documents of the set that it drops, each beside the one that stays in its place. */
+    /** Returns a set's first duplicate pairs, in one list per deduplicator. */
     List<List<DuplicatePair>> duplicates(int set) throws IOException {
         List<List<Deduplication.Pair>> all = duplicates.pairs(set);
         Map<Deduplication.Place, DuplicatePair.Side> shown = shown(all);

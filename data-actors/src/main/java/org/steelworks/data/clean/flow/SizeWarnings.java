@@ -14,7 +14,10 @@ import org.steelworks.data.read.RawFile;
 import org.steelworks.data.read.input.ShownName;
 import org.steelworks.data.read.unit.Unit;
 
-/** What a job says at its start about the size of its input. These are warnings, because only cleaning shows how much text is kept. */
+/**
+ * Checks the input size at the start of a job. Problems are only warnings, because the amount of text kept is not yet
+ * known.
+ */
 public final class SizeWarnings {
     private static final long HUGE_UNIT_BYTES = 1_000_000_000;
     /** The usual ratio of text to its compressed size. */

@@ -12,7 +12,7 @@ import java.util.Optional;
 import org.steelworks.data.read.unit.UnitFolder;
 import org.steelworks.data.read.unit.UnitStore;
 
-/** A record in a JSON file of the units' folder, from which a step resumes. It is replaced in one step. */
+/** A JSON file in the units' folder that holds the state from which a step resumes. It is replaced atomically. */
 record StateFile<T>(UnitFolder folder, String name, Class<T> type) {
 
     Optional<T> read() throws IOException {

@@ -6,8 +6,8 @@ import org.steelworks.core.digest.Digest128;
 import org.steelworks.data.read.unit.Unit;
 
 /**
- * Numbers documents as if by lot, by their set, their file, the place where their unit begins in it and their number in the
- * unit: always the same for the same inputs.
+ * A deterministic hash for sampling documents. It depends on the set, the file, the unit's offset and the document's
+ * index.
  */
 record TraceHash(long unit) {
     private static final long STEP = 0x9E3779B97F4A7C15L;
@@ -18,7 +18,7 @@ record TraceHash(long unit) {
                 .high());
     }
 
-    /** @param index of the document, counted from the unit's beginning */
+    /** @param index the document's index within the unit */
     long of(long index) {
         // SplitMix64
         long hash = unit + (index + 1) * STEP;

@@ -1,27 +1,27 @@
 package org.steelworks.data.clean.flow;
 
 /**
- * Which documents are traced: of all that are offered, those with the least {@link TraceHash hashes}. {@link #mayTake} is
- * for any thread, {@link #take} for one at a time.
+ * Selects the documents with the smallest {@link TraceHash hashes} for tracing. {@link #mayTake} is thread-safe.
+ * {@link #take} must not be called concurrently.
  */
 final class TraceSample {
-    /** The greatest on top: the children of place i are at 2i + 1 and 2i + 2. */
+    /** A binary max-heap of the smallest hashes, or null if all documents are traced. */
     private final long[] least;
 
     private int size;
     private volatile long bound = Long.MAX_VALUE;
 
-    /** @param documents of the sample, at least 1; {@link PrepareSpec#ALL} for every document */
+    /** @param documents the sample size, at least 1, or {@link PrepareSpec#ALL} */
     TraceSample(int documents) {
         least = documents == PrepareSpec.ALL ? null : new long[documents];
     }
 
-    /** Whether the hash may be among the least, as far as is known: it is when all have been taken. */
+    /** Whether the hash can still be in the sample. The answer is exact once all hashes have been offered. */
     boolean mayTake(long hash) {
         return hash <= bound;
     }
 
-    /** Whether the hash is among the least of those so far. */
+    /** Offers a hash, and returns whether it is among the smallest so far. */
     boolean take(long hash) {
         if (least == null) {
             return true;
@@ -48,7 +48,7 @@ final class TraceSample {
         least[at] = hash;
     }
 
-    /** Puts the hash in the place of the greatest. */
+    /** Replaces the largest hash and restores the heap order. */
     private void sink(long hash) {
         int at = 0;
         for (int child = 1; child < size; child = 2 * at + 1) {

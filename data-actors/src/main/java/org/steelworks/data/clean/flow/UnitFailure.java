@@ -1,6 +1,6 @@
 package org.steelworks.data.clean.flow;
 
-/** A unit could not be done this time. */
+/** An attempt at a unit failed, and may be retried. */
 public final class UnitFailure extends RuntimeException {
     private static final long serialVersionUID = 1L;
 

@@ -15,8 +15,8 @@ import org.steelworks.data.read.unit.UnitFolder;
 import org.steelworks.data.read.unit.UnitTally;
 
 /**
- * Puts the lines of units together, in the order of the plan: without the documents that deduplicators drop, with numbers
- * counted in the whole file, and of the traces those that are wanted. Thread-safe.
+ * Concatenates the units' output in plan order. Removes duplicates, converts unit-relative numbers to file-relative
+ * ones, and samples the traces. Thread-safe.
  */
 final class UnitLines {
     private static final int COPY_BYTES = 1 << 16;
@@ -42,7 +42,7 @@ final class UnitLines {
         }
     }
 
-    /** A document is a line; those that stay and follow one another are copied at once. */
+    /** Copies the lines of the kept documents. Consecutive ones are copied in a single write. */
     private void copyWithout(Unit unit, OutputStream out, Map<String, Long> duplicateBytes) throws IOException {
         byte[] bytes = new byte[COPY_BYTES];
         try (InputStream in = Files.newInputStream(folder.part(unit.number(), UnitFolder.Part.DOCUMENTS))) {
@@ -78,7 +78,7 @@ final class UnitLines {
         }
     }
 
-    /** The records that are no documents. */
+    /** Writes the quarantined records of all units. */
     void quarantine(OutputStream out) throws IOException {
         UnitStarts starts = UnitStarts.of(plan, tallies, UnitTally::lines);
         for (Unit unit : plan.units()) {
@@ -109,7 +109,7 @@ final class UnitLines {
         }
     }
 
-    /** Every unit has left the least hashes among its own; here are the least of all. */
+    /** Combines the units' samples into the global sample. */
     private TraceSample sample() throws IOException {
         TraceSample sample = new TraceSample(plan.spec().traceDocuments());
         for (Unit unit : plan.units()) {
@@ -156,7 +156,7 @@ final class UnitLines {
         return Files.newBufferedReader(folder.part(unit.number(), part), StandardCharsets.UTF_8);
     }
 
-    /** Traces of documents that were kept until they were compared; they come in the order of their numbers. */
+    /** Marks the trace entries of duplicates as dropped. Entries must arrive in index order. */
     private final class DuplicateTraces implements AutoCloseable {
         private final Unit unit;
         private final Signatures.Reader kept;

@@ -15,7 +15,7 @@ import org.steelworks.data.read.unit.UnitFolder;
 import org.steelworks.data.read.unit.UnitStore;
 import org.steelworks.data.read.unit.UnitTally;
 
-/** The files of one unit, written aside and given their names at the end. Not thread-safe. */
+/** Writes one unit's files under temporary names and renames them at the end. Not thread-safe. */
 final class UnitOutput {
     private static final byte[] NOTHING = {};
 
@@ -52,10 +52,9 @@ final class UnitOutput {
     }
 
     /**
-     * @param attempt names the files until they are complete; no other attempt at the unit has the same
-     * @param recipe what the unit's documents go through
-     * @param traces whether traces are written
-     * @param sample of which documents
+     * @param attempt a unique name for this attempt's temporary files
+     * @param traces whether to write traces
+     * @param sample selects the documents to trace
      */
     static UnitOutput open(
             UnitFolder folder,

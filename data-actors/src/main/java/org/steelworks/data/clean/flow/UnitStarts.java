@@ -8,8 +8,7 @@ import org.steelworks.data.read.unit.Unit;
 import org.steelworks.data.read.unit.UnitTally;
 
 /**
- * Where units begin in their files, counted in lines or records: what the earlier units of the same file have. Numbers are
- * counted within units until these are put together.
+ * The offset of each unit in its file, in lines or records. Converts unit-relative numbers when the units are merged.
  */
 record UnitStarts(Map<Integer, Long> before) {
     UnitStarts {
@@ -17,8 +16,8 @@ record UnitStarts(Map<Integer, Long> before) {
     }
 
     /**
-     * @param tallies of all units of the plan
-     * @param counted what of a unit counts, such as its records
+     * @param tallies the tallies of all units of the plan
+     * @param counted selects the count to sum, such as the number of records
      */
     static UnitStarts of(PreparePlan plan, Map<Integer, UnitTally> tallies, ToLongFunction<UnitTally> counted) {
         Map<Integer, Long> before = new HashMap<>();

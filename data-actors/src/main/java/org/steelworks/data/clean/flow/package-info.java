@@ -1,2 +1,2 @@
-/** From raw files to cleaned documents: the stream inside a unit, and putting the units together. */
+/** The preprocessing pipeline: streams each unit through the operators, and merges the units' output. */
 package org.steelworks.data.clean.flow;

@@ -3,7 +3,9 @@ package org.steelworks.data.clean.map;
 import org.steelworks.data.clean.Mapper;
 import org.steelworks.text.ChineseConversion;
 
-/** Traditional to simplified Chinese ({@code t2s}). Text from a NUL on is cut off, as in the original. */
+/**
+ * Converts traditional to simplified Chinese ({@code t2s}). As in Data-Juicer, the text is truncated at the first NUL.
+ */
 public final class ChineseConvertMapper implements Mapper {
     public static final String NAME = "chinese_convert_mapper";
 

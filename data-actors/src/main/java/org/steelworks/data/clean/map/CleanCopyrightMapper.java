@@ -3,7 +3,7 @@ package org.steelworks.data.clean.map;
 import org.steelworks.data.clean.Mapper;
 import org.steelworks.text.CopyrightHeader;
 
-/** Takes copyright headers off source code, and leading {@code #} lines off any text without a C comment. */
+/** Removes copyright headers from source code. In a text without a C comment, removes leading {@code #} lines. */
 public final class CleanCopyrightMapper implements Mapper {
     public static final String NAME = "clean_copyright_mapper";
 

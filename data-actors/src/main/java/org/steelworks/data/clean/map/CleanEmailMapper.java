@@ -9,7 +9,7 @@ public final class CleanEmailMapper implements Mapper {
 
     private final EmailScanner emails;
 
-    /** @param replacement put literally in the place of an address */
+    /** @param replacement the literal text that replaces an address */
     public CleanEmailMapper(String replacement) {
         emails = new EmailScanner(replacement);
     }

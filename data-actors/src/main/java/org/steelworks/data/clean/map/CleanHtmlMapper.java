@@ -5,8 +5,8 @@ import org.steelworks.text.MarkupStrip;
 import org.steelworks.text.html.HtmlText;
 
 /**
- * Replaces a text by what an HTML document of that source shows; items of lists begin with {@code \n*}. When careful, only tags
- * of HTML go, and a {@code <} that means less than stays ({@link MarkupStrip}).
+ * Extracts the text of an HTML document. List items start with {@code \n*}. Careful mode removes only known HTML tags
+ * and keeps a {@code <} that means less than ({@link MarkupStrip}).
  */
 public final class CleanHtmlMapper implements Mapper {
     public static final String NAME = "clean_html_mapper";
@@ -15,12 +15,12 @@ public final class CleanHtmlMapper implements Mapper {
 
     private final boolean careful;
 
-    /** The original's mapper. */
+    /** Creates a mapper that matches Data-Juicer. */
     public CleanHtmlMapper() {
         this(false);
     }
 
-    /** @param careful whether only tags of HTML are mark-up */
+    /** @param careful whether to remove only known HTML tags */
     public CleanHtmlMapper(boolean careful) {
         this.careful = careful;
     }

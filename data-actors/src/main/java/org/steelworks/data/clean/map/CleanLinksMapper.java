@@ -6,8 +6,8 @@ import org.steelworks.text.LinkScanner;
 import org.steelworks.text.WebAddresses;
 
 /**
- * Replaces web links; what counts as one is generous: {@code key:value} in code is a link too, and Chinese text behind a link
- * belongs to it. When careful, neither is so ({@link WebAddresses}).
+ * Replaces web links. The default pattern is broad: it also matches {@code key:value} in code, and Chinese text that
+ * follows a link. Careful mode matches neither ({@link WebAddresses}).
  */
 public final class CleanLinksMapper implements Mapper {
     public static final String NAME = "clean_links_mapper";
@@ -15,8 +15,8 @@ public final class CleanLinksMapper implements Mapper {
     private final UnaryOperator<String> links;
 
     /**
-     * @param replacement put literally in the place of a link
-     * @param careful whether only addresses of the web are links
+     * @param replacement the literal text that replaces a link
+     * @param careful whether to replace only web addresses
      */
     public CleanLinksMapper(String replacement, boolean careful) {
         links = careful ? new WebAddresses(replacement)::replace : new LinkScanner(replacement)::replace;

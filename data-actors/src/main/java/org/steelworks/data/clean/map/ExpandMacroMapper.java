@@ -3,7 +3,7 @@ package org.steelworks.data.clean.map;
 import org.steelworks.data.clean.Mapper;
 import org.steelworks.text.MacroExpansion;
 
-/** Replaces LaTeX macros without arguments by what they stand for. */
+/** Expands LaTeX macros that take no arguments. */
 public final class ExpandMacroMapper implements Mapper {
     public static final String NAME = "expand_macro_mapper";
 

@@ -48,7 +48,10 @@ public final class ProseOnlyMapper implements Mapper {
         return restored.equals(text) ? text : restored;
     }
 
-    /** Code needs its line ends and its encoding repaired too, so only its character references are hidden from that. */
+    /**
+     * Returns the characters to hide. Unicode repair must also fix line ends and encoding in code, so only the code's
+     * character references are hidden from it.
+     */
     private BitSet hidden(String text) {
         BitSet verbatim = Verbatim.of(text);
         if (!(mapper instanceof FixUnicodeMapper)) {

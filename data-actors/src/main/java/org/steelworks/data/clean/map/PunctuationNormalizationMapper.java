@@ -9,7 +9,7 @@ import org.steelworks.text.CharBuilder;
 public final class PunctuationNormalizationMapper implements Mapper {
     public static final String NAME = "punctuation_normalization_mapper";
 
-    /** In {@link #SINGLE}: several characters take the place of one. */
+    /** Marks entries of {@link #SINGLE} whose replacement has several characters. */
     private static final char SEVERAL = 0xFFFF;
 
     private static final char[] SINGLE = new char[0x10000];
@@ -21,7 +21,7 @@ public final class PunctuationNormalizationMapper implements Mapper {
         }
         add(",", "\uFF0C\u3001");
         add(".", "\u3002");
-        // FF11, the full-width digit one, is in the original's list of quotes.
+        // Data-Juicer's list of quotes includes U+FF11, the full-width digit one.
         add("\"", "\u201E\u201D\u201C\u00AB\u00BB\uFF11\u300D\u300C\u300A\u300B");
         add("'", "\u00B4\u2019");
         add(":", "\u2236\uFF1A");

@@ -8,8 +8,9 @@ import org.steelworks.text.SentenceEnds;
 import org.steelworks.text.SentenceSplitter;
 
 /**
- * Deletes every sentence that a document has had before, compared without white space around it. When careful, a mark inside
- * a number or word ends no sentence ({@link SentenceEnds}), and only sentences that are alike to the letter are repetitions.
+ * Deletes sentences that occurred earlier in the document, ignoring surrounding white space. In careful mode,
+ * punctuation inside a number or word does not end a sentence ({@link SentenceEnds}), and special characters must match
+ * too.
  */
 public final class RemoveRepeatSentencesMapper implements Mapper {
     public static final String NAME = "remove_repeat_sentences_mapper";
@@ -20,17 +21,17 @@ public final class RemoveRepeatSentencesMapper implements Mapper {
     private final boolean careful;
     private final boolean completeOnly;
 
-    /** The original's mapper; parameters as below. */
+    /** Creates a mapper that matches Data-Juicer. */
     public RemoveRepeatSentencesMapper(boolean lowercase, boolean ignoreSpecialCharacters, long shortest) {
         this(lowercase, ignoreSpecialCharacters, shortest, false, false);
     }
 
     /**
-     * @param lowercase whether case does not count
-     * @param ignoreSpecialCharacters whether only ASCII letters and digits, the characters 4E00 to 9FA5, space, tab and line
-     *     feed count; when careful, for the length alone
-     * @param shortest number of code points that count below which a sentence always stays
-     * @param completeOnly whether text without a final punctuation mark always stays, such as a command or a heading
+     * @param lowercase whether to ignore case
+     * @param ignoreSpecialCharacters whether to consider only ASCII letters and digits, U+4E00 to U+9FA5, space, tab
+     *     and line feed. In careful mode, this affects only the length.
+     * @param shortest sentences with fewer code points than this, excluding ignored ones, are always kept
+     * @param completeOnly whether to always keep text without final punctuation, such as a command or a heading
      */
     public RemoveRepeatSentencesMapper(
             boolean lowercase, boolean ignoreSpecialCharacters, long shortest, boolean careful, boolean completeOnly) {
@@ -51,12 +52,12 @@ public final class RemoveRepeatSentencesMapper implements Mapper {
         return new Pass(text.toCharArray()).run(text);
     }
 
-    /** One document. */
+    /** The state for processing one document. */
     private final class Pass implements SentenceSplitter.Sink {
         private final char[] text;
         private final char[] out;
         private final Numbering seen;
-        /** What is compared of a sentence. */
+        /** The current sentence's comparison key. */
         private char[] key;
 
         private int length;
@@ -122,7 +123,7 @@ public final class RemoveRepeatSentencesMapper implements Mapper {
             return (careful ? seen.of(sentence, start, end) : seen.of(key, 0, count)) == before;
         }
 
-        /** Fills the key; its length. */
+        /** Fills the key and returns its length. */
         private int compared(char[] characters, int from, int to) {
             if (!ignoreSpecialCharacters) {
                 System.arraycopy(characters, from, key, 0, to - from);

@@ -5,21 +5,21 @@ import org.steelworks.data.clean.Mapper;
 import org.steelworks.text.CodePointSet;
 
 /**
- * Deletes the given characters. The original joins them with {@code |} in a regular expression's class, so with two or
- * more of them the ASCII pipe goes too.
+ * Deletes the given characters. Data-Juicer joins them with {@code |} inside a regex character class, so listing two or
+ * more also deletes the pipe.
  */
 public final class RemoveSpecificCharsMapper implements Mapper {
     public static final String NAME = "remove_specific_chars_mapper";
 
-    /** What the original takes for syntax of its class. */
+    /** Characters that Data-Juicer's regex would interpret as syntax. */
     private static final String SYNTAX = "\\]^";
 
     private final CodePointSet removed;
 
     /**
-     * @param characters each of one or more characters; none changes nothing
-     * @param keepPipe whether the pipe stays all the same
-     * @throws IllegalArgumentException for what a class of a regular expression does not take literally
+     * @param characters strings of characters to delete, possibly none
+     * @param keepPipe whether to keep the pipe, unlike Data-Juicer
+     * @throws IllegalArgumentException if a string has special meaning in a regex character class
      */
     public RemoveSpecificCharsMapper(List<String> characters, boolean keepPipe) {
         for (String part : characters) {

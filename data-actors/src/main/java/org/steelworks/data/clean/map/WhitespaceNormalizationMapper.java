@@ -4,20 +4,20 @@ import org.steelworks.data.clean.Mapper;
 import org.steelworks.text.PythonCharacters;
 
 /**
- * Strips white space at both ends and turns each of 22 kinds of blank into a space, one for one; line ends stay. When careful,
- * characters without width stay too: they join emoji and letters, and part nothing.
+ * Strips white space at both ends and replaces each of 22 space-like characters with a space. Line ends are kept.
+ * Careful mode also keeps zero-width characters, which join emoji and letters.
  */
 public final class WhitespaceNormalizationMapper implements Mapper {
     public static final String NAME = "whitespace_normalization_mapper";
 
     private final boolean careful;
 
-    /** The original's mapper. */
+    /** Creates a mapper that matches Data-Juicer. */
     public WhitespaceNormalizationMapper() {
         this(false);
     }
 
-    /** @param careful whether characters without width stay */
+    /** @param careful whether to keep zero-width characters */
     public WhitespaceNormalizationMapper(boolean careful) {
         this.careful = careful;
     }

@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
 
-/** The checked values of an operator's parameters, given or fallen back to. */
+/** The validated values of an operator's parameters, with defaults filled in. */
 final class Arguments {
     /** Ends the name of every parameter that names a file, so that {@link OperatorRecipeReader#namedModels} finds it. */
     static final String MODEL_SUFFIX = "_model";
@@ -17,8 +17,8 @@ final class Arguments {
     private final Consumer<Path> models;
 
     /**
-     * @param folders where model files are looked for
-     * @param models told of every model file that is used
+     * @param folders the search path for model files
+     * @param models receives every model file that is used
      */
     Arguments(
             List<OperatorParameter> parameters,
@@ -39,9 +39,9 @@ final class Arguments {
     }
 
     /**
-     * The model file that a parameter names, else one of {@code names} where models are looked for.
+     * Returns the model file named by a parameter or, if it is unset, searches for one of {@code names}.
      *
-     * @param what the file is, for messages
+     * @param what describes the file in error messages
      */
     Path model(String what, String parameter, String... names) {
         if (!parameter.endsWith(MODEL_SUFFIX)) {
@@ -61,7 +61,7 @@ final class Arguments {
         return (Boolean) values.get(name);
     }
 
-    /** Empty where the value is null. */
+    /** Returns the string, or an empty string if the value is null. */
     String textOrNothing(String name) {
         Object value = values.get(name);
         return value == null ? "" : (String) value;
@@ -74,7 +74,7 @@ final class Arguments {
                 : ((String) value).codePoints().mapToObj(Character::toString).toList();
     }
 
-    /** A list's texts; a text that is not empty is a list of one. */
+    /** Returns a list of strings. A single string becomes a one-element list, or an empty list if it is empty. */
     List<String> names(String name) {
         Object value = values.get(name);
         if (value instanceof List<?> list) {
@@ -83,12 +83,11 @@ final class Arguments {
         return value.equals("") ? List.of() : List.of((String) value);
     }
 
-    /** Whether the value is null. */
     boolean isNothing(String name) {
         return values.get(name) == null;
     }
 
-    /** A whole number that is used as an int. */
+    /** Returns an integer value, which must fit in an int. */
     int small(String name) {
         long value = whole(name);
         if (value > Integer.MAX_VALUE || value < Integer.MIN_VALUE) {

@@ -7,7 +7,7 @@ import org.steelworks.data.clean.filter.LanguageIdScoreFilter;
 import org.steelworks.data.clean.filter.LanguageIdScoreFilter.Language;
 import org.steelworks.text.fasttext.LabelModel;
 
-/** Makes the language filter, which needs a fastText model that does not come with this program. */
+/** Creates the language filter, which needs a user-supplied fastText model. */
 final class LanguageIdModels {
     private static final int NAMED = 12;
 

@@ -18,8 +18,8 @@ import org.steelworks.data.clean.map.WhitespaceNormalizationMapper;
 import org.steelworks.text.UnicodeRepair;
 
 /**
- * The mappers that a recipe can name. Where one of them harms text that people wrote, {@code careful: true} leaves that out; it
- * is this program's own parameter, and false is what Data-Juicer does.
+ * The mappers available to recipes. The Steelworks-specific parameter {@code careful: true} disables behaviour that
+ * damages ordinary text. Its default, false, matches Data-Juicer.
  */
 final class Mappers {
     private static final String CAREFUL = "careful";

@@ -10,8 +10,8 @@ import org.steelworks.text.piece.InvalidPieceModel;
 import org.steelworks.text.piece.SentencePieces;
 
 /**
- * Opens the users' model files. One that cannot be used fails with an {@link IllegalArgumentException} that names it and
- * says why.
+ * Opens user-supplied model files. An unusable file causes an {@link IllegalArgumentException} with its name and the
+ * reason.
  */
 final class ModelFiles {
     private static final Pattern LANGUAGE = Pattern.compile("[\\w-]+");
@@ -31,7 +31,7 @@ final class ModelFiles {
 
     static SentencePieces pieces(Path file) {
         try {
-            // It is read as a whole; published ones have about a megabyte.
+            // The file is read into memory. Published models are about a megabyte.
             if (Files.size(file) > LONGEST_PIECES) {
                 throw new IllegalArgumentException(file + ": not a SentencePiece model: it has " + Files.size(file)
                         + " bytes, and at most " + LONGEST_PIECES + " are supported");
@@ -60,7 +60,7 @@ final class ModelFiles {
         }
     }
 
-    /** Bytes of heap that a model may take; as many are for documents. */
+    /** The heap budget of a model: half of the free heap. The rest is for documents. */
     private static long freeMemory() {
         Runtime machine = Runtime.getRuntime();
         return (machine.maxMemory() - machine.totalMemory() + machine.freeMemory()) / 2;

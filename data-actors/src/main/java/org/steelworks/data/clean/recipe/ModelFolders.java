@@ -8,16 +8,19 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Where the models that operators need are looked for: where the recipe says, else in {@code models} beside the recipe,
- * else where Data-Juicer looks. These are the folders of {@code DATA_JUICER_EXTERNAL_MODELS_HOME}, then
- * {@code DATA_JUICER_MODELS_CACHE}, else {@code models} in {@code DATA_JUICER_CACHE_HOME}, else
- * {@code data_juicer/models} in {@code CACHE_HOME}, else in {@code ~/.cache}.
+ * The search path for model files that a recipe does not name explicitly. The order is:
+ *
+ * <ol>
+ *   <li>{@code models} next to the recipe
+ *   <li>the folders in {@code DATA_JUICER_EXTERNAL_MODELS_HOME}
+ *   <li>Data-Juicer's cache: {@code DATA_JUICER_MODELS_CACHE}, else {@code models} in {@code DATA_JUICER_CACHE_HOME},
+ *       else {@code data_juicer/models} in {@code CACHE_HOME} or {@code ~/.cache}
+ * </ol>
  */
 final class ModelFolders {
     private final Path recipe;
     private final List<Path> folders = new ArrayList<>();
 
-    /** @param environment variables by name */
     ModelFolders(Path recipe, Map<String, String> environment) {
         this.recipe = recipe;
         folders.add(recipe.resolve("models"));
@@ -35,13 +38,13 @@ final class ModelFolders {
     }
 
     /**
-     * Finds one file.
+     * Finds a model file.
      *
-     * @param what the file is, for messages
-     * @param parameter by which a recipe names it
-     * @param given value of that parameter, counted from the recipe's folder; empty where there is none
-     * @param names of the file elsewhere, the first that exists is taken
-     * @throws IllegalArgumentException where there is none; the message says where it was looked for
+     * @param what describes the file in error messages
+     * @param parameter the recipe parameter that can name the file
+     * @param given that parameter's value, relative to the recipe's folder, or empty if unset
+     * @param names the default file names, in order of preference
+     * @throws IllegalArgumentException if no file is found. The message lists the paths searched.
      */
     Path find(String what, String parameter, String given, String... names) {
         List<Path> places = new ArrayList<>();

@@ -7,11 +7,11 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** The model files of a recipe while its operators are made: each is looked at before any of it is read. */
+/** Records the metadata of each model file before an operator loads it, to detect changes during loading. */
 final class ModelStamps {
     private final Map<Path, ReadModel.Stamp> stamps = new LinkedHashMap<>();
 
-    /** @throws IllegalArgumentException where the file cannot be looked at; the message names it */
+    /** @throws IllegalArgumentException if the file's metadata cannot be read */
     void take(Path model) {
         try {
             if (!stamps.containsKey(model)) {
@@ -22,7 +22,7 @@ final class ModelStamps {
         }
     }
 
-    /** The files, in the order of the operators; as {@link ReadModel#read}. */
+    /** Hashes the files in operator order. See {@link ReadModel#read}. */
     List<ReadModel> read() throws IOException {
         List<ReadModel> files = new ArrayList<>();
         for (Map.Entry<Path, ReadModel.Stamp> model : stamps.entrySet()) {

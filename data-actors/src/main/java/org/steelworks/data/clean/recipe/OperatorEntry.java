@@ -12,7 +12,7 @@ import org.steelworks.data.clean.Operator;
 import org.steelworks.data.clean.filter.ProseOnlyFilter;
 import org.steelworks.data.clean.map.ProseOnlyMapper;
 
-/** What a recipe may say of one operator: its name, its parameters, and how it is made. */
+/** A registered operator: its name, parameters and factory. */
 public final class OperatorEntry {
     static final String PROSE_ONLY = "prose_only";
 
@@ -50,11 +50,11 @@ public final class OperatorEntry {
     }
 
     /**
-     * Makes the operator.
+     * Creates the operator.
      *
-     * @param folder from which paths among the values count
-     * @param models told of every model file that the operator uses
-     * @throws IllegalArgumentException if a value is outside what the operator can do; the message says why
+     * @param folder the base for relative paths
+     * @param models receives every model file that the operator uses
+     * @throws IllegalArgumentException if a value is not supported
      */
     Operator create(Map<String, Object> given, Path folder, Consumer<Path> models) {
         return maker.apply(new Arguments(parameters, given, new ModelFolders(folder, System.getenv()), models));

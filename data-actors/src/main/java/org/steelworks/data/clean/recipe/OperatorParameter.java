@@ -3,10 +3,10 @@ package org.steelworks.data.clean.recipe;
 /**
  * One parameter of an operator.
  *
- * @param name as Data-Juicer names it
- * @param kind what values it takes
- * @param fallback the value when the recipe does not give it: a Long, Double, Boolean, String or null as {@code kind} says
- * @param meaning one sentence with unit and bounds
+ * @param name the name in Data-Juicer
+ * @param kind the type of its values
+ * @param fallback the default: a Long, Double, Boolean, String or null, depending on {@code kind}
+ * @param meaning a one-sentence description with unit and bounds
  */
 public record OperatorParameter(String name, ValueKind kind, Object fallback, String meaning) {
     static OperatorParameter whole(String name, long fallback, String meaning) {

@@ -18,7 +18,7 @@ public final class OperatorRecipeException extends RuntimeException {
         return file;
     }
 
-    /** Line number from 1; 0 when the whole file is meant. */
+    /** The 1-based line number, or 0 if the error concerns the whole file. */
     public int line() {
         return line;
     }

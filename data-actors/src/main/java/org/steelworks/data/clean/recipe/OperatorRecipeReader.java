@@ -33,8 +33,8 @@ public final class OperatorRecipeReader {
             "quickstart-code");
 
     /**
-     * Keys beside {@code process} that published recipes have. They say where data lies and how Data-Juicer runs, which
-     * is decided elsewhere here; so they are checked and otherwise unused.
+     * Top-level keys of published recipes other than {@code process}. They configure Data-Juicer's paths and execution,
+     * so they are validated and then ignored.
      */
     private static final Map<String, ValueKind> SETTINGS = Map.ofEntries(
             entry("project_name", ValueKind.TEXT),
@@ -63,10 +63,10 @@ public final class OperatorRecipeReader {
     }
 
     /**
-     * A recipe and what its file said beside it.
+     * A parsed recipe file.
      *
-     * @param unusedKeys the keys that were checked but have no effect, in the order of the file
-     * @param digest of the text and of the models' content: work done under another one is not reused
+     * @param unusedKeys the keys that were validated but have no effect, in file order
+     * @param digest the digest of the text and the model files. Work done under another digest is not reused.
      */
     public record RecipeFile(OperatorRecipe recipe, List<String> unusedKeys, String digest) {
         public RecipeFile {
@@ -74,7 +74,7 @@ public final class OperatorRecipeReader {
         }
 
         /**
-         * The same without the operators of these names.
+         * Returns a copy without the named operators.
          *
          * @throws OperatorRecipeException if the recipe has no such operator
          */
@@ -109,12 +109,12 @@ public final class OperatorRecipeReader {
         return BUNDLED;
     }
 
-    /** The operators of a recipe that comes with the program; as {@link #bundledFile}. */
+    /** Returns the operators of a bundled recipe. See {@link #bundledFile}. */
     public OperatorRecipe bundled(String name) {
         return bundledFile(name).recipe();
     }
 
-    /** @param name one of {@link #bundledNames}; paths in it count from the working folder */
+    /** @param name one of {@link #bundledNames}. Paths in the recipe are relative to the working directory. */
     public RecipeFile bundledFile(String name) {
         if (!BUNDLED.contains(name)) {
             throw new IllegalArgumentException("no recipe is called \"" + name + "\"; nearest is "
@@ -125,10 +125,12 @@ public final class OperatorRecipeReader {
     }
 
     /**
-     * @param file path for messages; its last part without {@code .yaml} or {@code .yml} names the recipe, and paths in
-     *     the recipe count from its folder
+     * Parses a recipe and creates its operators.
+     *
+     * @param file the path shown in errors. Its base name is the recipe's name, and its folder is the base for relative
+     *     paths.
      * @param yaml the file's content
-     * @throws OperatorRecipeException if the recipe cannot be used as it stands
+     * @throws OperatorRecipeException if the recipe is invalid
      */
     public RecipeFile read(String file, String yaml) {
         YamlValue root = parse(file, yaml);

@@ -55,7 +55,7 @@ public final class OperatorRegistry {
         known.forEach(entry -> entries.put(entry.name(), entry));
     }
 
-    /** Every operator there is. */
+    /** Returns the registry of all operators. */
     public static OperatorRegistry standard() {
         return new OperatorRegistry(Stream.of(Mappers.entries(), filters(), WordModels.entries(), deduplicators())
                 .flatMap(List::stream)
@@ -228,7 +228,6 @@ public final class OperatorRegistry {
                 (int) repLen, arguments.number("min_ratio"), arguments.number("max_ratio"));
     }
 
-    /** The operator of that name. */
     public Optional<OperatorEntry> find(String name) {
         return Optional.ofNullable(entries.get(name));
     }

@@ -6,7 +6,7 @@ import org.steelworks.data.clean.filter.PerplexityFilter;
 import org.steelworks.text.ngram.TextPerplexity;
 import org.steelworks.text.piece.SentencePieces;
 
-/** Makes the perplexity filter, which needs two files that do not come with this program. */
+/** Creates the perplexity filter, which needs user-supplied SentencePiece and KenLM models. */
 final class PerplexityModels {
     private PerplexityModels() {}
 

@@ -9,13 +9,13 @@ import java.nio.file.Path;
 import java.util.zip.GZIPInputStream;
 import org.steelworks.text.tokens.Tokenizer;
 
-/** Counts tokens with the tokenizer of pythia-6.9b-deduped, which comes with the program. Safe for any thread. */
+/** Counts tokens with the bundled tokenizer of pythia-6.9b-deduped. Thread-safe. */
 final class PythiaTokens {
     private static final String RESOURCE = "/tokenizers/pythia/tokenizer.json.gz";
 
     private PythiaTokens() {}
 
-    /** Tokens of the text, none added; an unpaired surrogate counts as a question mark. */
+    /** Counts the tokens without adding special ones. An unpaired surrogate is treated as a question mark. */
     static int count(String text) {
         return Loaded.TOKENIZER.encode(paired(text)).length;
     }

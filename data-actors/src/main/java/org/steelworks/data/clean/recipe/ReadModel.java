@@ -14,8 +14,8 @@ import org.steelworks.core.digest.DigestStream;
 import org.steelworks.data.clean.ModelFile;
 
 /**
- * A model file as it was read. Operators go on reading one that they map, so that what is done behind a change was done with
- * another model than what was done before it.
+ * The digest of a model file at load time. Operators may memory-map the file, so a change on disk would switch models
+ * in the middle of a job.
  */
 final class ReadModel implements ModelFile {
     private static final int BUFFER_BYTES = 1 << 20;
@@ -32,10 +32,7 @@ final class ReadModel implements ModelFile {
         this.bytes = bytes;
     }
 
-    /**
-     * What the file system says of a file without reading it. The time of the last change of its inode is among it, which
-     * nobody can set back.
-     */
+    /** A file's metadata. It includes the inode's ctime, which cannot be reset like the modification time. */
     static final class Stamp {
         /** As text, so that a stamp can be copied between processes. */
         private final String attributes;
@@ -44,7 +41,6 @@ final class ReadModel implements ModelFile {
             this.attributes = new TreeMap<>(attributes).toString();
         }
 
-        /** Of a file as it is now. */
         static Stamp of(Path path) throws IOException {
             return new Stamp(Files.readAttributes(path, "unix:size,lastModifiedTime,ctime,ino,dev"));
         }
@@ -55,10 +51,10 @@ final class ReadModel implements ModelFile {
     }
 
     /**
-     * Reads a file as a whole.
+     * Hashes the whole file.
      *
-     * @param before its stamp before anything of it was read
-     * @throws IOException where it cannot be read, or is another than when its stamp was taken; the message names it
+     * @param before the file's stamp from before it was first read
+     * @throws IOException if the file is unreadable or has changed since that stamp
      */
     static ReadModel read(Path path, Stamp before) throws IOException {
         DigestStream digest = new DigestStream();
@@ -92,12 +88,10 @@ final class ReadModel implements ModelFile {
                 : e.getMessage() == null ? e.toString() : e.getMessage();
     }
 
-    /** Of its content. */
     Digest128 digest() {
         return digest;
     }
 
-    /** Its length. */
     long bytes() {
         return bytes;
     }

@@ -6,8 +6,8 @@ import java.util.List;
 import org.steelworks.core.digest.DigestStream;
 
 /**
- * Identifies what a recipe does: its text and the content of its model files, wherever they lie. One that was exchanged for
- * another of the same length and time is found out.
+ * A digest of a recipe's text and of the content of its model files. It detects a replaced model even if the size and
+ * modification time are the same.
  */
 final class RecipeDigest {
     private RecipeDigest() {}

@@ -3,18 +3,17 @@ package org.steelworks.data.clean.recipe;
 import java.util.List;
 
 /**
- * An operator recipe as text, so that another process can make the same operators of it.
+ * The source of an operator recipe, from which another process can create the same operators.
  *
- * @param file absolute path, which names the recipe and from whose folder paths in it count; need not exist
- * @param yaml what it says
- * @param skipped names of operators that are left out
+ * @param file an absolute path that gives the recipe's name and the base for relative paths. It need not exist.
+ * @param yaml the recipe's text
+ * @param skipped the names of the operators to omit
  */
 public record RecipeText(String file, String yaml, List<String> skipped) {
     public RecipeText {
         skipped = List.copyOf(skipped);
     }
 
-    /** With all its operators. */
     public RecipeText(String file, String yaml) {
         this(file, yaml, List.of());
     }

@@ -9,8 +9,8 @@ import java.util.Map;
 import org.steelworks.text.ChineseConversion;
 
 /**
- * Reads the tables and recipes that come on the class path; the one place of the cleaning packages that does. A missing
- * or malformed resource is a fault of the build and fails with the resource's name.
+ * Loads the conversion tables and bundled recipes from the class path. A missing or malformed resource indicates a
+ * broken build, and the exception names it.
  */
 public final class TextTables {
     private static final String PHRASES = "/opencc/TSPhrases.txt";

@@ -5,7 +5,7 @@ import org.steelworks.data.clean.filter.WordRepetitionFilter;
 import org.steelworks.data.clean.filter.WordsNumFilter;
 import org.steelworks.text.piece.SentencePieces;
 
-/** Makes the filters that look at words; words are pieces of a SentencePiece model where the recipe wants that. */
+/** Creates the word-based filters, which can optionally split words with a SentencePiece model. */
 final class WordModels {
     static final OperatorParameter PIECES = OperatorParameter.text(
             "sp_model",

@@ -6,10 +6,10 @@ import org.steelworks.data.read.record.RawReader;
 import org.steelworks.data.read.record.RawRecord;
 
 /**
- * Questions with answers, as they are: Ruozhiba and WebInstruct.
+ * Copies question-answer pairs unchanged, for Ruozhiba and WebInstruct.
  *
- * @param question its key
- * @param answer its key
+ * @param question the key of the question
+ * @param answer the key of the answer
  */
 record AnswerReader(String question, String answer) implements RawReader {
     @Override

@@ -5,7 +5,7 @@ import org.steelworks.data.read.record.MalformedRecord;
 import org.steelworks.data.read.record.RawReader;
 import org.steelworks.data.read.record.RawRecord;
 
-/** OpenBookQA as prompts. */
+/** Converts OpenBookQA to reinforcement learning prompts. */
 final class BookPromptReader implements RawReader {
     private static final String ASKED = "Please think step by step about each option of the following multiple-choice"
             + " question, and then provide the final answer.\n\nMultiple-choice question:\n";

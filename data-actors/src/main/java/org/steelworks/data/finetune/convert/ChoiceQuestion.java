@@ -7,16 +7,16 @@ import org.steelworks.data.read.record.Fields;
 import org.steelworks.data.read.record.MalformedRecord;
 
 /**
- * A question with choices.
+ * A multiple-choice question.
  *
- * @param options in the order of their letters
- * @param answer place of the right one
+ * @param options the option texts, in letter order
+ * @param answer the index of the correct option
  */
 record ChoiceQuestion(String question, List<String> options, int answer) {
-    /** The original's questions have as many letters. */
+    /** The number of options in Steel-LLM's questions. */
     static final int LETTERS = 4;
 
-    /** OpenBookQA and ARC, as tables and in their makers' files: the answer is named by its label. */
+    /** Parses OpenBookQA and ARC, in their table or upstream JSON layout. The answer is given by its label. */
     static ChoiceQuestion labelled(JsonNode record) throws MalformedRecord {
         String stem = record.has("question_stem") ? "question_stem" : "question";
         JsonNode asked = Fields.required(record, stem);
@@ -41,7 +41,7 @@ record ChoiceQuestion(String question, List<String> options, int answer) {
         return new ChoiceQuestion(question, options, answer);
     }
 
-    /** LogiQA, whose second edition has other names than tables of it: the answer is a place from 0. */
+    /** Parses LogiQA, with the keys of its table layout or of its second edition. The answer is a 0-based index. */
     static ChoiceQuestion numbered(JsonNode record) throws MalformedRecord {
         boolean second = record.has("text");
         String context = Conversation.said(record, second ? "text" : "context");
@@ -61,12 +61,12 @@ record ChoiceQuestion(String question, List<String> options, int answer) {
         return letter(answer);
     }
 
-    /** Whether the right option is one of those with a letter. */
+    /** Whether the correct option is one of A to D. */
     boolean isAnswerable() {
         return answer < LETTERS;
     }
 
-    /** The options that have letters, a line each. */
+    /** Formats options A to D, one per line. */
     String lines() {
         StringBuilder lines = new StringBuilder();
         for (int i = 0; i < Math.min(LETTERS, options.size()); i++) {

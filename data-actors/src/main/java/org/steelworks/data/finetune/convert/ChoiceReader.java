@@ -7,16 +7,16 @@ import org.steelworks.data.read.record.RawRecord;
 import org.steelworks.data.read.record.ReadingRules;
 
 /**
- * English questions with choices, answered by letter and text: OpenBookQA, ARC and LogiQA.
+ * Converts OpenBookQA, ARC and LogiQA to examples whose answer is the correct letter and its text.
  *
- * @param question takes one from a record
+ * @param question parses a record
  */
 record ChoiceReader(Source question, ReadingRules rules) implements RawReader {
     private static final String ASKED =
             "The following is a multiple-choice question. Please choose the most suitable one"
                     + " among A, B, C and D as the answer to this question.\n\n";
 
-    /** How a set has its questions. */
+    /** Parses a question in one dataset's layout. */
     interface Source {
         ChoiceQuestion of(JsonNode record) throws MalformedRecord;
     }
@@ -35,7 +35,7 @@ record ChoiceReader(Source question, ReadingRules rules) implements RawReader {
                 asked.letter() + ". " + asked.options().get(asked.answer()));
     }
 
-    /** The original fails at answers that are numbers and at three options, and writes the example before once more. */
+    /** Steel-LLM fails on numeric answer keys and on fewer than four options, and then repeats the previous example. */
     private static boolean isLost(JsonNode record, ChoiceQuestion asked) {
         String key = record.path("answerKey").asText("A");
         return asked.options().size() < ChoiceQuestion.LETTERS || !Character.isLetter(key.charAt(0));

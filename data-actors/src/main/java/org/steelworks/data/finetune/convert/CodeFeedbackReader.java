@@ -7,7 +7,7 @@ import org.steelworks.data.read.record.MalformedRecord;
 import org.steelworks.data.read.record.RawReader;
 import org.steelworks.data.read.record.RawRecord;
 
-/** Code-Feedback: messages of user and assistant as turns of human and gpt. */
+/** Converts Code-Feedback, renaming the roles user and assistant to human and gpt. */
 final class CodeFeedbackReader implements RawReader {
     @Override
     public RawRecord read(JsonNode record) throws MalformedRecord {

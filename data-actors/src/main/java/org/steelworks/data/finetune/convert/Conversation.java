@@ -4,16 +4,16 @@ import com.fasterxml.jackson.databind.JsonNode;
 import org.steelworks.data.read.record.Fields;
 import org.steelworks.data.read.record.MalformedRecord;
 
-/** Lists of turns as sets have them. */
+/** Validates the conversation fields of dataset records. */
 final class Conversation {
     private Conversation() {}
 
     /**
-     * The list under a key.
+     * Returns the list of turns under a key.
      *
-     * @param speaker key of a turn's speaker
-     * @param text key of what it says
-     * @throws MalformedRecord when it has no turn, or one of them lacks something
+     * @param speaker the key of a turn's role
+     * @param text the key of a turn's content
+     * @throws MalformedRecord if the list is empty or a turn lacks either key
      */
     static JsonNode of(JsonNode record, String key, String speaker, String text) throws MalformedRecord {
         JsonNode turns = Fields.list(record, key);
@@ -27,7 +27,7 @@ final class Conversation {
         return turns;
     }
 
-    /** A text that must be there. */
+    /** Returns a string field that must be present and not null. */
     static String said(JsonNode object, String key) throws MalformedRecord {
         if (Fields.required(object, key).isNull()) {
             throw new MalformedRecord("key \"" + key + "\" is null, expected a string");

@@ -6,17 +6,17 @@ import java.util.List;
 import java.util.stream.IntStream;
 import org.steelworks.data.order.PythonRandom;
 
-/** Which examples of a set are written, to which files and in which order: the original's draws, with its seeds. */
+/** Selects, orders and splits a dataset's examples, reproducing Steel-LLM's sampling and seeds. */
 enum Draw {
-    /** All, as they are read. */
+    /** All examples, in input order. */
     ALL,
-    /** 70 of 340: what brings English to the share that it has in pretraining. */
+    /** A sample of 70/340, which gives English the same share as in pretraining. */
     ENGLISH_SHARE,
-    /** As many English pairs as go with the Chinese ones. */
+    /** A sample of 13,600 English preference pairs, to balance the Chinese ones. */
     ENGLISH_PAIRS,
-    /** Shuffled; 8,000 to train, 1,000 to test, 50 to look at. */
+    /** Shuffles, then takes 8,000 examples for training, 1,000 for testing and 50 for inspection. */
     SHUFFLED_SPLITS,
-    /** A file for each split that the set itself has. */
+    /** One file for each of the dataset's own splits. */
     OWN_SPLITS;
 
     private static final int SAMPLE_SEED = 666;
@@ -29,25 +29,25 @@ enum Draw {
     private static final int LOOKED_AT = 50;
 
     /**
-     * Examples that were read one behind the other.
+     * A range of consecutive examples from one split.
      *
-     * @param name of the split, empty where the set has none
-     * @param from place of the first
-     * @param to place behind the last
+     * @param name the split's name, or empty if the dataset has no splits
+     * @param from the first index
+     * @param to the end index, exclusive
      */
     record Read(String name, int from, int to) {}
 
     /**
-     * A file.
+     * An output file.
      *
-     * @param ending of its name, empty where there is one file
-     * @param split that its examples name, empty for none
-     * @param first place from which examples are numbered
-     * @param examples their places, in order
+     * @param ending the suffix of its name, or empty if there is only one file
+     * @param split the split name written into its examples, or empty
+     * @param first the index from which the examples are numbered
+     * @param examples the indexes of its examples, in output order
      */
     record Part(String ending, String split, int first, int[] examples) {}
 
-    /** The files that are made of all that was read. */
+    /** Distributes the examples over the output files. */
     List<Part> parts(List<Read> read) {
         int all = read.isEmpty() ? 0 : read.get(read.size() - 1).to();
         return switch (this) {
@@ -77,7 +77,7 @@ enum Draw {
                 new Part("_test_50", "", 0, slice(order, TRAIN + TEST, LOOKED_AT)));
     }
 
-    /** As many as there are. */
+    /** Returns up to {@code count} elements. */
     private static int[] slice(int[] order, int from, int count) {
         return Arrays.copyOfRange(order, Math.min(from, order.length), Math.min(from + count, order.length));
     }

@@ -6,7 +6,7 @@ import org.steelworks.data.read.record.MalformedRecord;
 import org.steelworks.data.read.record.RawReader;
 import org.steelworks.data.read.record.RawRecord;
 
-/** WanJuan's exam questions as prompts. */
+/** Converts WanJuan's exam questions to reinforcement learning prompts. */
 final class ExamPromptReader implements RawReader {
     private static final String ASKED = "请一步步思考以下选择题的每个选项，然后再给出最终答案。\n\n 选择题：\n";
 

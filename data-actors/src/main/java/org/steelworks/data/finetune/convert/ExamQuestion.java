@@ -7,10 +7,10 @@ import org.steelworks.data.read.record.Fields;
 import org.steelworks.data.read.record.MalformedRecord;
 
 /**
- * A question of WanJuan's exams.
+ * A WanJuan exam question.
  *
- * @param text the question and, each on a line with its letter, the options that it has of A to D
- * @param options their texts
+ * @param text the question followed by its nonempty options from A to D, one per line
+ * @param options the texts of those options
  */
 record ExamQuestion(String text, List<String> options) {
     static ExamQuestion of(JsonNode record) throws MalformedRecord {

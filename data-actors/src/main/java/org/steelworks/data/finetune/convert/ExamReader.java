@@ -7,12 +7,12 @@ import org.steelworks.data.read.record.RawReader;
 import org.steelworks.data.read.record.RawRecord;
 
 /**
- * WanJuan's exam questions.
+ * Converts WanJuan's exam questions to instruction examples.
  *
- * @param reasoning whether the explanation comes before the answer, where there is one
+ * @param reasoning whether to put the explanation, if any, before the answer
  */
 record ExamReader(boolean reasoning) implements RawReader {
-    /** Characters of the shortest explanation that is one. */
+    /** The minimum length of a usable explanation, in characters. */
     private static final int EXPLANATION = 10;
 
     /** Begins the sentence that names the answer. */

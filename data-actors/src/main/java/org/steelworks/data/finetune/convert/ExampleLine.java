@@ -14,9 +14,11 @@ import java.io.IOException;
 import java.util.List;
 import org.steelworks.data.read.record.RawRecord;
 
-/** Examples as lines of JSON, byte for byte as Python writes them with all letters as they are. */
+/** Formats examples as JSON lines, byte for byte like Python's {@code json.dumps} with {@code ensure_ascii=False}. */
 final class ExampleLine {
-    /** How a prompt ends until its place is known; no text can hold it, for its quotes would be escaped. */
+    /**
+     * The placeholder for a prompt's split and index. It cannot occur inside a JSON string, where quotes are escaped.
+     */
     private static final String NO_PLACE = "\"extra_info\": {\"split\": null, \"index\": null";
 
     private static final ObjectWriter JSON = JsonMapper.builder(JsonFactory.builder()
@@ -46,10 +48,10 @@ final class ExampleLine {
     }
 
     /**
-     * A question that a model answers, with what its answer is compared with. Its place is not told yet.
+     * Formats a prompt and its ground truth. {@link #placed} fills in the split and index later.
      *
-     * @param source chooses the reward
-     * @param options of a question with choices; empty for others
+     * @param source selects the reward
+     * @param options the options of a multiple-choice question, otherwise empty
      */
     static RawRecord prompt(String source, String content, String truth, List<String> options) {
         ObjectNode row = object().put("data_source", source);
@@ -64,9 +66,9 @@ final class ExampleLine {
     }
 
     /**
-     * The same line; a prompt says where it is.
+     * Fills in a prompt's split and index. Other lines are unchanged.
      *
-     * @param split empty for none
+     * @param split the split's name, or empty
      */
     static String placed(String line, String split, int index) {
         String name = split.isEmpty() ? "null" : "\"" + split + "\"";
@@ -85,7 +87,7 @@ final class ExampleLine {
         }
     }
 
-    /** A blank behind each comma and colon. */
+    /** Writes a space after each comma and colon. */
     private static final class Spaced extends MinimalPrettyPrinter {
         private static final long serialVersionUID = 1L;
 

@@ -9,12 +9,12 @@ import org.steelworks.data.read.record.RawReader;
 import org.steelworks.data.read.record.RawRecord;
 
 /**
- * GSM8K: questions with worked answers, or as prompts with the number behind {@code ####}.
+ * Converts GSM8K to questions with worked answers, or to prompts whose ground truth is the number after {@code ####}.
  *
- * @param prompts whether they are prompts
+ * @param prompts whether to produce prompts
  */
 record GsmReader(boolean prompts) implements RawReader {
-    /** Asks for an answer that can be read. */
+    /** Requests an answer in a parseable format. */
     static final String ASKED = "Let's think step by step and output the final answer after \"####\".";
 
     private static final Pattern NUMBER = Pattern.compile("#### (-?[0-9.,]+)");

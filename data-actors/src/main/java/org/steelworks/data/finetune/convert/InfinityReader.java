@@ -7,14 +7,14 @@ import org.steelworks.data.read.record.MalformedRecord;
 import org.steelworks.data.read.record.RawReader;
 import org.steelworks.data.read.record.RawRecord;
 
-/** Infinity-Instruct: conversations in Chinese that fit into a row of the original's training. */
+/** Selects the Chinese conversations of Infinity-Instruct that fit Steel-LLM's sequence length. */
 final class InfinityReader implements RawReader {
-    /** A conversation has fewer. */
+    /** The exclusive limit on a conversation's tokens. */
     private static final int TOKENS = 768;
 
     private final ToIntFunction<String> tokens;
 
-    /** @param tokens of a text */
+    /** @param tokens counts the tokens of a text */
     InfinityReader(ToIntFunction<String> tokens) {
         this.tokens = tokens;
     }

@@ -7,7 +7,7 @@ import org.steelworks.data.read.record.RawReader;
 import org.steelworks.data.read.record.RawRecord;
 import org.steelworks.text.PythonText;
 
-/** LIMO: solutions up to where they announce their answer, which is told as GSM8K tells it. */
+/** Converts LIMO, replacing each solution's final answer section with an answer in GSM8K's format. */
 final class LimoReader implements RawReader {
     private static final String ANNOUNCED = "**Final Answer**";
 

@@ -5,7 +5,7 @@ import org.steelworks.data.read.record.MalformedRecord;
 import org.steelworks.data.read.record.RawReader;
 import org.steelworks.data.read.record.RawRecord;
 
-/** OpenHermes: the conversations as they are. */
+/** Copies OpenHermes conversations unchanged. */
 final class OpenHermesReader implements RawReader {
     @Override
     public RawRecord read(JsonNode record) throws MalformedRecord {

@@ -15,11 +15,11 @@ import java.util.regex.Pattern;
 import org.steelworks.data.document.Reject;
 import org.steelworks.data.read.unit.Quarantine;
 
-/** Records that are no examples: each a line with its place and cause, and counts of the causes. */
+/** Writes invalid records to a quarantine file with their location and cause, and counts the causes. */
 final class SetAside implements Closeable {
-    /** A cause whose numbers differ is the same. */
+    /** Reasons that differ only in their numbers count as one cause. */
     private static final Pattern NUMBERS = Pattern.compile("[0-9]+");
-    /** More kinds than that are in the file alone. */
+    /** Causes beyond this number are written to the file but not summarized. */
     private static final int MOST = 100;
 
     private final String set;
@@ -53,7 +53,7 @@ final class SetAside implements Closeable {
         return count;
     }
 
-    /** The commonest first. */
+    /** Returns the causes, most frequent first. */
     List<TuningReport.Cause> causes() {
         List<TuningReport.Cause> sorted = new ArrayList<>(causes.values());
         sorted.sort(Comparator.comparingLong(TuningReport.Cause::count).reversed());

@@ -5,34 +5,34 @@ import java.util.List;
 import java.util.regex.Pattern;
 
 /**
- * The order in which the original reads a set's files, by names of folders and splits. Letter case does not matter.
+ * The order in which Steel-LLM reads a dataset's files, based on case-insensitive subset and split names.
  *
- * @param parts of the set, as a folder or the file itself names them; empty for a set without parts
- * @param splits that are read; empty for a set without splits, of which all files are read
- * @param without a folder of the same rows in another form, which is not read; empty for none
+ * @param parts the subsets, as they appear in folder or file names, or empty if there are none
+ * @param splits the splits to read. If empty, all files are read.
+ * @param without a folder to exclude because it holds the same rows in another form, or empty
  */
 record SourceOrder(List<String> parts, List<String> splits, String without) {
     /** All files, by name. */
     static final SourceOrder BY_NAME = new SourceOrder(List.of(), List.of(), "");
 
-    /** Another name of a split. */
+    /** This split may also be called dev. */
     private static final String VALIDATION = "validation";
 
-    /** Names of a file and the folders above it that are looked at. */
+    /** The number of trailing path components searched for a subset name. */
     private static final int NAMES = 4;
 
-    /** Whether the file, found in a folder, is one of a split that is read. */
+    /** Whether a file found in a folder belongs to one of the splits to read. */
     boolean takes(Path file) {
         return splits.isEmpty() || (!named(file).isEmpty() && !folder(file).equalsIgnoreCase(without));
     }
 
-    /** The split of a file, the first one where it names none; empty for a set without splits. */
+    /** Returns a file's split, which defaults to the first. Empty if the dataset has no splits. */
     String split(Path file) {
         String named = named(file);
         return named.isEmpty() && !splits.isEmpty() ? splits.get(0) : named;
     }
 
-    /** What files are sorted by; those with the same rank stay as they are. */
+    /** Returns the sort key. Files of equal rank keep their order. */
     int rank(Path file) {
         return part(file) * (splits.size() + 1) + Math.max(0, splits.indexOf(split(file)));
     }
@@ -55,7 +55,7 @@ record SourceOrder(List<String> parts, List<String> splits, String without) {
         return "";
     }
 
-    /** The nearest name that has one decides. */
+    /** Returns the index of the subset named by the innermost matching path component. */
     private int part(Path file) {
         Path path = file.toAbsolutePath();
         for (int i = 0; i < NAMES && path != null && path.getFileName() != null; i++) {

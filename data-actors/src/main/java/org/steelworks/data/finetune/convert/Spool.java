@@ -13,7 +13,10 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.Arrays;
 
-/** Lines on disk that are read again in any order: a draw needs to know how many there are. Its file goes with it. */
+/**
+ * Stores lines in a temporary file for random access, because sampling needs the total count first. Closing deletes the
+ * file.
+ */
 final class Spool implements Closeable {
     private final FileChannel file;
     private final OutputStream out;

@@ -27,7 +27,10 @@ import org.steelworks.data.read.record.RecordSource;
 import org.steelworks.data.read.unit.DurableStore;
 import org.steelworks.text.encoding.Encoding;
 
-/** Makes files of examples of a fine-tuning set. One thread; in memory is a record and a number for each example. */
+/**
+ * Converts a fine-tuning dataset to files of examples. Single-threaded. Holds one record at a time, plus one offset per
+ * example.
+ */
 public final class TuningConversion {
     private static final int TOLD_EVERY = 1_000;
 
@@ -42,11 +45,11 @@ public final class TuningConversion {
     private long records;
 
     /**
-     * What is converted.
+     * A conversion request.
      *
-     * @param in files, and folders that are read with all below them
-     * @param out folder of the results; created where it does not exist
-     * @param rules whether the original's defects are repeated
+     * @param in files, and folders that are read recursively
+     * @param out the output folder, created if necessary
+     * @param rules whether to reproduce Steel-LLM's bugs
      */
     public record Request(TuningSet set, List<Path> in, Path out, ReadingRules rules, Encoding encoding) {
         public Request {
@@ -54,7 +57,7 @@ public final class TuningConversion {
         }
     }
 
-    /** Hears how far the work is. */
+    /** Receives progress updates. */
     public interface Listener {
         void progress(long bytesDone, long bytesTotal, long records, long examples);
     }
@@ -68,10 +71,10 @@ public final class TuningConversion {
     }
 
     /**
-     * Converts. Files get their names when they are complete.
+     * Runs the conversion. Output files get their final names only when complete.
      *
-     * @param tokens of a text; not asked for a set that does not count them
-     * @throws PrepareFailure when there is nothing to read, or no record is an example
+     * @param tokens counts a text's tokens. Called only for datasets that filter by length.
+     * @throws PrepareFailure if there are no input files or no valid examples
      */
     public static TuningReport run(Request request, ToIntFunction<String> tokens, Listener listener)
             throws IOException {

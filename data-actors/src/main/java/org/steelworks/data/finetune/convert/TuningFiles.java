@@ -11,21 +11,21 @@ import org.steelworks.data.read.input.FolderFiles;
 import org.steelworks.data.read.input.PassedOver;
 
 /**
- * The files of a fine-tuning set.
+ * The input files of a fine-tuning dataset.
  *
- * @param sources in the order in which the original reads them
- * @param notes files that were passed over, and why
+ * @param sources the files, in Steel-LLM's reading order
+ * @param notes which files were skipped, and why
  */
 record TuningFiles(List<Source> sources, List<String> notes) {
     /**
-     * A file.
+     * An input file.
      *
-     * @param name in messages: relative to the folder it was found in, with forward slashes
-     * @param split that it is of; empty where the set has none
+     * @param name the name for messages, relative to the input folder, with forward slashes
+     * @param split the file's split, or empty if the dataset has no splits
      */
     record Source(Path path, String name, long bytes, String split) {}
 
-    /** @throws PrepareFailure when there is none */
+    /** @throws PrepareFailure if no file is found */
     static TuningFiles of(TuningSet set, List<Path> in) throws IOException {
         SourceOrder order = set.order();
         PassedOver passedOver = new PassedOver();
@@ -55,7 +55,10 @@ record TuningFiles(List<Source> sources, List<String> notes) {
         return new TuningFiles(List.copyOf(sources), notes);
     }
 
-    /** @throws PrepareFailure when one of them lies where results go: it would be replaced, or read as input next time */
+    /**
+     * @throws PrepareFailure if an input is in the output folder, where results could overwrite it or be read as input
+     *     later
+     */
     void refuseIn(Path out) throws IOException {
         Path folder = out.toRealPath();
         for (Source source : sources) {

@@ -6,15 +6,15 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * What came of a fine-tuning set.
+ * The result of converting a fine-tuning dataset.
  *
- * @param records of all files
- * @param examples made of them, before any draw
- * @param files of the result
- * @param skipped sound records that the set's rule leaves out, by reason
- * @param quarantined records that are no examples
- * @param causes of these, the commonest first
- * @param notes files that were passed over, and why
+ * @param records the number of records read
+ * @param examples the number of examples before sampling
+ * @param files the output files
+ * @param skipped the number of valid records that the dataset's rules exclude, by reason
+ * @param quarantined the number of invalid records
+ * @param causes the quarantine causes, most frequent first
+ * @param notes which files were skipped, and why
  */
 public record TuningReport(
         long records,
@@ -25,17 +25,17 @@ public record TuningReport(
         List<Cause> causes,
         List<String> notes) {
     /**
-     * A file.
+     * An output file.
      *
-     * @param name in the output folder
+     * @param name its name in the output folder
      */
     public record Written(String name, long examples) {}
 
     /**
-     * Why records are set aside.
+     * One reason for quarantining records.
      *
-     * @param source file of the first of them
-     * @param line its line, element or row
+     * @param source the file of the first such record
+     * @param line that record's line, element or row number
      */
     public record Cause(String reason, long count, String source, long line) {
         Cause oneMore() {

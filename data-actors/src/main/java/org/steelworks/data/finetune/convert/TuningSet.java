@@ -10,7 +10,7 @@ import org.steelworks.data.read.input.NameRule;
 import org.steelworks.data.read.record.RawReader;
 import org.steelworks.data.read.record.ReadingRules;
 
-/** The original's fine-tuning sets. */
+/** The fine-tuning datasets that Steel-LLM uses. */
 public enum TuningSet {
     INFINITY("infinity-instruct", "infinity_chinese", Draw.ALL, "conversations", "langdetect"),
     EXAM("wanjuan-exam", "wanjuan_exam", Draw.ALL, Columns.EXAM),
@@ -33,7 +33,7 @@ public enum TuningSet {
     private static final String TRAIN = "train";
     private static final String TEST = "test";
     private static final String VALIDATION = "validation";
-    /** GSM8K once more, with questions between the steps of its answers. */
+    /** A variant of GSM8K with subquestions between the solution steps. */
     private static final String SOCRATIC = "socratic";
 
     private final String key;
@@ -61,7 +61,7 @@ public enum TuningSet {
         };
     }
 
-    /** The set of that name on command lines. */
+    /** Looks up a dataset by its command-line name. */
     public static Optional<TuningSet> of(String key) {
         return Arrays.stream(values()).filter(set -> set.key.equals(key)).findFirst();
     }
@@ -76,27 +76,27 @@ public enum TuningSet {
         return key;
     }
 
-    /** Whether what is kept depends on numbers of tokens. */
+    /** Whether examples are filtered by token count. */
     public boolean countsTokens() {
         return this == INFINITY;
     }
 
-    /** How the names of its files begin. */
+    /** The prefix of the output file names. */
     String file() {
         return file;
     }
 
-    /** Those of a table that are read. */
+    /** The columns to read from a table. */
     List<String> columns() {
         return columns;
     }
 
-    /** The original draws a sample of WebInstruct and writes the whole list. */
+    /** Steel-LLM samples WebInstruct but then writes all examples, which compatibility mode reproduces. */
     Draw draw(ReadingRules rules) {
         return this == WEBINSTRUCT && rules == ReadingRules.COMPAT ? Draw.ALL : draw;
     }
 
-    /** @param tokens of a text; not asked where the set does not count them */
+    /** @param tokens counts a text's tokens. Called only if {@link #countsTokens} is true. */
     RawReader reader(ReadingRules rules, ToIntFunction<String> tokens) {
         return switch (this) {
             case INFINITY -> new InfinityReader(tokens);
@@ -117,9 +117,9 @@ public enum TuningSet {
         };
     }
 
-    /** Which files of a folder are its. */
+    /** Selects the dataset's files in a folder. */
     NameRule names() {
-        // the makers of LogiQA have its lines in .txt
+        // LogiQA is published as JSON lines in .txt files.
         return NameRule.of(this == LOGIQA ? RawFormat.AUTO : RawFormat.RECORDS, ReadingRules.CORRECTED);
     }
 

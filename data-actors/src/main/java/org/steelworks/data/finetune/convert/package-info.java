@@ -1,2 +1,2 @@
-/** The original's own fine-tuning sets: from the files in which they are published to lines of examples. */
+/** Converts Steel-LLM's fine-tuning datasets from their published formats to JSON lines of examples. */
 package org.steelworks.data.finetune.convert;

@@ -5,13 +5,16 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.util.List;
 import java.util.Map;
 
-/** What a reward needs of a row. In each method, the row has the right answer in {@code answer}, which may be missing. */
+/**
+ * A reward function's requirements on a row. All methods expect the reference answer in the row's optional
+ * {@code answer} field.
+ */
 @FunctionalInterface
 public interface AnswerKeyRule {
     /** For samples without rewards, and for reward programs. */
     AnswerKeyRule NONE = row -> "";
 
-    /** What keeps the reward from using the right answer and what was expected, or an empty text. */
+    /** Explains why the reward cannot use the reference answer, or returns an empty string if it can. */
     String problem(JsonNode row);
 
     /** The paths of the fields that the reward reads. */
@@ -19,7 +22,7 @@ public interface AnswerKeyRule {
         return row.properties().stream().map(Map.Entry::getKey).toList();
     }
 
-    /** The row as the run stores it, for a row without a problem. */
+    /** Converts a valid row to the form that the run stores. */
     default ObjectNode stored(ObjectNode row) {
         return row;
     }

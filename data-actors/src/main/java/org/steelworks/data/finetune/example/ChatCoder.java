@@ -8,7 +8,7 @@ import org.steelworks.data.finetune.row.Use;
 import org.steelworks.text.chat.ChatMessage;
 import org.steelworks.text.chat.Talk;
 
-/** Conversations as token ids, in a model's chat format. Safe for any thread. */
+/** Encodes conversations as token IDs in a model's chat format. Thread-safe. */
 interface ChatCoder {
     /**
      * The result of encoding.

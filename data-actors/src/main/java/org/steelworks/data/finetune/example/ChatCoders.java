@@ -31,7 +31,7 @@ final class ChatCoders {
 
     private ChatCoders() {}
 
-    /** @throws InvalidTokenizer where template and tokenizer do not go together, before anything is encoded */
+    /** @throws InvalidTokenizer if the template and the tokenizer are incompatible */
     static ChatCoder of(RowsRequest request, Tokenizer tokenizer) throws IOException {
         String name = request.examples().template();
         boolean takesTokens = request.examples().specialInText().equals("token");

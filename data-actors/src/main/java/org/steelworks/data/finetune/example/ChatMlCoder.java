@@ -10,7 +10,10 @@ import org.steelworks.text.chat.ChatTemplate;
 import org.steelworks.text.chat.Talk;
 import org.steelworks.text.tokens.Tokenizer;
 
-/** The format of {@link ChatTemplate}, piece by piece as LLaMA-Factory does, so that an answer's ids do not depend on its question. */
+/**
+ * Encodes the {@link ChatTemplate} format piece by piece, like LLaMA-Factory, so that an answer's token IDs do not
+ * depend on its question.
+ */
 final class ChatMlCoder implements ChatCoder {
 
     private final MessageText texts;
@@ -22,10 +25,8 @@ final class ChatMlCoder implements ChatCoder {
     private final int[] speaker;
 
     /**
-     * Prepares the fixed pieces.
-     *
-     * @param system of conversations that have none, or null
-     * @param learnsNewline whether the line feed behind an answer's end belongs to the answer
+     * @param system the default system message, or null
+     * @param learnsNewline whether the line feed after an answer's end token is part of the target
      */
     ChatMlCoder(Tokenizer tokenizer, MessageText texts, String system, boolean learnsNewline) {
         this.texts = texts;

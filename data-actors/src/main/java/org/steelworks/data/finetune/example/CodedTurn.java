@@ -3,9 +3,9 @@ package org.steelworks.data.finetune.example;
 import java.util.List;
 
 /**
- * A piece of a conversation as token ids: what is read, then what is answered.
+ * One turn of a conversation as token IDs: the prompt, followed by the answer.
  *
- * @param target maybe empty
+ * @param target the answer, which may be empty
  * @param trained false if the row excludes the target from the loss
  */
 record CodedTurn(int[] source, int[] target, boolean trained) {

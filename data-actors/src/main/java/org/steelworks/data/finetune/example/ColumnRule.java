@@ -11,7 +11,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.steelworks.text.chat.PlainKeys;
 
-/** Decides which columns of a table are the prompt and the answer, where their names are not the usual ones. */
+/** Infers which columns of a table hold the prompt and the answer when their names are not the usual ones. */
 final class ColumnRule {
     private static final Pattern METADATA = Pattern.compile("(.*_)?(id|uuid|guid|idx|index|url|uri)|unnamed.*|#|no\\.?"
             + "|row|split|meta|metadata|timestamp|(created|updated)(_at)?|license|序号|编号");

@@ -8,7 +8,7 @@ import org.steelworks.data.shard.RowFolder;
 import org.steelworks.data.shard.SourceFile;
 import org.steelworks.text.tokens.Tokenizer;
 
-/** Conversations, each in a row of its own or several together. */
+/** Writes conversations as training rows, either one per row or packed. */
 final class ConversationSink implements RowSink {
     private final SetPlace place;
     private final int length;
@@ -18,9 +18,7 @@ final class ConversationSink implements RowSink {
     private long learnt;
 
     /**
-     * Begins a set.
-     *
-     * @param longest tokens of the longest example
+     * @param longest the maximum number of tokens per example
      * @param packed whether several examples share a row
      */
     ConversationSink(SetPlace place, int longest, boolean packed) throws IOException {
@@ -30,7 +28,7 @@ final class ConversationSink implements RowSink {
         this.packer = packed ? new RowPacker(longest) : null;
     }
 
-    /** Numbers of a row: the last token of the longest example has nothing to foresee. */
+    /** Returns the row length, which has one extra position because targets are shifted by one token. */
     static int length(int longest) {
         return longest + 1;
     }

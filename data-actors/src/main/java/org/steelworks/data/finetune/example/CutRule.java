@@ -5,13 +5,13 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * Cuts an example that is too long as LLaMA-Factory does: turn by turn, question and answer lose their ends so that the shorter of
- * the two stays whole if it has less than half of the room.
+ * Truncates an overlong example turn by turn, like LLaMA-Factory. Prompts and answers lose their ends. The shorter of
+ * the two is kept whole if it needs less than half of the token budget.
  */
 final class CutRule {
     private CutRule() {}
 
-    /** The samples of one conversation that fit, followed by what fits of the next one. */
+    /** Returns a conversation's samples that fit, followed by the next one truncated. */
     static List<List<CodedTurn>> samples(List<List<CodedTurn>> samples, int length, boolean lastFirst) {
         long fitting = samples.stream()
                 .takeWhile(turns -> CodedTurn.length(turns) <= length)
@@ -23,10 +23,10 @@ final class CutRule {
     }
 
     /**
-     * The turns that fit.
+     * Truncates the turns to a token budget.
      *
-     * @param length tokens that there is room for
-     * @param lastFirst whether the last turns get room before the first ones
+     * @param length the token budget
+     * @param lastFirst whether later turns have priority over earlier ones
      */
     static List<CodedTurn> cut(List<CodedTurn> turns, int length, boolean lastFirst) {
         List<CodedTurn> kept = new ArrayList<>();
@@ -47,7 +47,9 @@ final class CutRule {
                 turn.trained());
     }
 
-    /** Both sides of a pair, with one prompt. The longer answer decides. */
+    /**
+     * Truncates a preference pair so that both sides keep the same prompt, whose length depends on the longer answer.
+     */
     static List<CodedTurn> pair(CodedTurn chosen, CodedTurn rejected, int room) {
         int target = target(chosen.source().length, Math.max(chosen.target().length, rejected.target().length), room);
         int[] source = first(chosen.source(), source(chosen.source().length, target, room));
@@ -56,7 +58,7 @@ final class CutRule {
                 new CodedTurn(source, first(rejected.target(), target)));
     }
 
-    /** Tokens that an answer keeps. */
+    /** Returns the number of answer tokens to keep. */
     static int target(int source, int target, int room) {
         int most;
         if (2L * target < room) {
@@ -64,16 +66,16 @@ final class CutRule {
         } else if (2L * source < room) {
             most = room - source;
         } else {
-            // in this order: another one rounds some lengths the other way
+            // Keep this order of operations. Another order rounds some lengths differently.
             most = (int) (room * ((double) target / (source + target)));
         }
         return Math.min(most, target);
     }
 
     /**
-     * Tokens that a question keeps.
+     * Returns the number of prompt tokens to keep.
      *
-     * @param target those that its answer keeps
+     * @param target the number of answer tokens kept
      */
     static int source(int source, int target, int room) {
         return Math.min(source, Math.max(0, room - target));

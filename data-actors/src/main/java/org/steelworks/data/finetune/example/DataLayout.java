@@ -27,9 +27,9 @@ import org.steelworks.text.chat.PlainKeys;
 import org.steelworks.text.chat.Turns;
 
 /**
- * What a user's files hold, found without a recipe.
+ * The kind of data in a user's files, detected without a recipe.
  *
- * @param fields for {@code data.fields}; for documents in a table, the prompt is the column with their text
+ * @param fields the value for {@code data.fields}. For a table of documents, the prompt role names the text column.
  */
 public record DataLayout(List<Path> paths, Content content, Map<FieldRole, String> fields) {
     private static final Pattern TABLE =

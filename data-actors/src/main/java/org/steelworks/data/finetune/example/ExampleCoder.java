@@ -29,9 +29,9 @@ import org.steelworks.text.chat.template.value.RefusedConversation;
 import org.steelworks.text.chat.template.value.UnknownConstruct;
 import org.steelworks.text.tokens.Tokenizer;
 
-/** Makes marked tokens of the rows of a file. Safe for any thread. */
+/** Encodes input rows as tokens with a loss mask. Thread-safe. */
 final class ExampleCoder {
-    /** Longest row that a reward is given: all samples of a run have the length of the longest. */
+    /** Limits the row data passed to a reward, because all samples of a run are padded to the longest. */
     static final int MAX_ROW_BYTES = 1 << 14;
 
     static final String UNREADABLE_KEY = "answer key that the reward cannot read";
@@ -47,7 +47,7 @@ final class ExampleCoder {
     private final TooLong tooLong;
     private final boolean needsAnswer;
 
-    /** A valid example's place and fields, which all of its outcomes carry. */
+    /** A valid example with its location and field usage, which every outcome includes. */
     private record Row(RawLine line, Example example, List<FieldUse> uses) {
         Outcome leftOut(Outcome.Cause cause, int length) {
             return new Outcome.LeftOut(line.number(), example.format(), cause, length, uses);
@@ -59,7 +59,7 @@ final class ExampleCoder {
         }
     }
 
-    /** @param learn which parts of a conversation are learnt */
+    /** @param learn which parts of a conversation contribute to the loss */
     ExampleCoder(RowsRequest request, Tokenizer tokenizer, ChatCoder chat, Learn learn) {
         RunKind kind = request.objective().kind();
         this.reader = new RowReader(request.examples(), kind, request.answers());
@@ -186,7 +186,7 @@ final class ExampleCoder {
         return notes;
     }
 
-    /** No samples if the example cannot be made to fit. */
+    /** Truncates the example. Returns no samples if it cannot be made to fit. */
     private List<List<CodedTurn>> cut(Example.Answers example) {
         Talk talk = example.talk();
         Function<List<ChatMessage>, Coded> encoder = messages -> encode(talk.with(messages), example.trained());
@@ -216,7 +216,7 @@ final class ExampleCoder {
         return at;
     }
 
-    /** Nothing comes before the first token that it could be learnt from. */
+    /** Counts the tokens with a loss. The first token is excluded, since nothing predicts it. */
     static int learnt(int[] tokens) {
         int learnt = 0;
         for (int i = 1; i < tokens.length; i++) {
@@ -281,7 +281,7 @@ final class ExampleCoder {
         return talk.with(messages);
     }
 
-    /** The whole conversation before the answer is read. */
+    /** Merges everything before the last answer into a single prompt. */
     private static CodedTurn side(Coded answered) {
         List<CodedTurn> turns = answered.samples().get(0);
         int last = turns.size() - 1;
@@ -329,7 +329,7 @@ final class ExampleCoder {
                 : row.used(List.of(List.of(tokens)), json, tokens.length, List.of());
     }
 
-    /** Of its first question: who asks the same in another way or goes on in another way asks the same. */
+    /** Hashes the first question, so that conversations that start with the same question fall in the same split. */
     static long question(Talk talk) {
         return talk.messages().stream()
                 .filter(ExampleReader::isQuestion)

@@ -9,16 +9,16 @@ import java.util.TreeMap;
 import org.steelworks.data.finetune.row.InputReport;
 
 /**
- * What became of a run's rows, for people.
+ * Statistics on a run's input rows, for reports.
  *
- * @param rows all that were read
- * @param used those that are learnt from or measured
- * @param formats what the files hold: examples by file and format
- * @param leftOut examples that are no use here, by cause
- * @param setAside rows that are no examples, by cause
- * @param notes what was done to examples that are used
- * @param lengths in tokens
- * @param input the files and fields; null in what earlier versions stored
+ * @param rows the number of rows read
+ * @param used the number of rows used for training or validation
+ * @param formats the number of examples by file and format
+ * @param leftOut the number of valid but unusable examples, by cause
+ * @param setAside the number of invalid rows, by cause
+ * @param notes the number of used examples that were modified, by modification
+ * @param lengths the example lengths in tokens
+ * @param input the files and fields, which reports of earlier releases lack
  */
 public record ExampleCounts(
         long rows,
@@ -30,9 +30,9 @@ public record ExampleCounts(
         Lengths lengths,
         InputReport input) {
     /**
-     * How long examples are before any is cut or left out.
+     * The example lengths before truncation and filtering.
      *
-     * @param most that 95 % do not exceed
+     * @param most the 95th percentile
      */
     public record Lengths(int median, int most, int longest) {}
 
@@ -48,7 +48,7 @@ public record ExampleCounts(
         return Collections.unmodifiableMap(new TreeMap<>(counts));
     }
 
-    /** Rows that are no examples. */
+    /** The number of invalid rows. */
     public long bad() {
         return setAside.values().stream().mapToLong(Long::longValue).sum();
     }

@@ -18,7 +18,7 @@ import org.steelworks.data.read.record.Split;
 import org.steelworks.data.read.sheet.TableLayout;
 
 /**
- * The files that a path of a recipe stands for, in an order that does not depend on where the folder is.
+ * The files under one path of a recipe, in an order that does not depend on the folder's location.
  *
  * @param notes which files were skipped and why, and which split is used for validation
  */

@@ -14,8 +14,8 @@ import org.steelworks.data.shard.SourceFile;
 import org.steelworks.text.tokens.Tokenizer;
 
 /**
- * Makes the rows of a fine-tuning run: reads its files, encodes them on all processors, and refuses them before the first step where
- * too many rows are no examples. The rows are the same for any number of processors.
+ * Builds the training rows of a fine-tuning run. It encodes the input files on all CPUs, and fails before training
+ * starts if too many rows are invalid. The result does not depend on the number of CPUs.
  */
 public final class ExampleRows {
     private final RowsRequest request;
@@ -27,13 +27,13 @@ public final class ExampleRows {
     /** Whether all training files go into one set. A mixture would interleave them, or draw them at random. */
     private final boolean joined;
 
-    /** Sources of which no example is left. */
+    /** Sources that yielded no usable example. */
     private final List<ExamplesSpec.Source> empty = new ArrayList<>();
 
     private final ExampleTally tally = new ExampleTally();
     private final List<Part> parts = new ArrayList<>();
 
-    /** The rows of a source on one side. */
+    /** The training or validation rows of one source. */
     private record Part(ExamplesSpec.Source source, boolean isTrain, RowSink sink) {}
 
     private ExampleRows(
@@ -53,12 +53,12 @@ public final class ExampleRows {
     }
 
     /**
-     * Writes a folder of rows for each path of examples, and the rows that are none into a file beside them.
+     * Writes a folder of rows for each source, and a file that lists the invalid rows.
      *
-     * @param order in which the run reads the rows
-     * @param out folder of them, which is there
-     * @param reference what pairs are compared with; null for other samples
-     * @throws IOException that says which file and row is at fault and what to do
+     * @param order the order in which the run reads the rows
+     * @param out an existing output folder
+     * @param reference scores preference pairs with the reference model. Null for other objectives.
+     * @throws IOException if the data is unusable. The message names the file, row and remedy.
      */
     public static RowsReport write(
             RowsRequest request, DataSpec.Order order, Path out, RowScorer reference, RowsProgress progress)
@@ -67,7 +67,7 @@ public final class ExampleRows {
                 request, order, out, reference, progress, Runtime.getRuntime().availableProcessors());
     }
 
-    /** How many rows the files have, examples or not; stops counting at a limit. */
+    /** Counts the training rows, valid or not, up to a limit. */
     public static long count(ExamplesSpec spec, long limit) throws IOException {
         long rows = 0;
         for (ExampleFiles files : ExampleFiles.train(spec)) {
@@ -76,7 +76,7 @@ public final class ExampleRows {
         return rows;
     }
 
-    /** How many rows each path of {@code data.train} has, examples or not. */
+    /** Counts the rows, valid or not, in each path of {@code data.train}. */
     public static List<Long> countEach(ExamplesSpec spec) throws IOException {
         List<Long> rows = new ArrayList<>();
         for (ExampleFiles files : ExampleFiles.train(spec)) {
@@ -181,14 +181,17 @@ public final class ExampleRows {
         }
     }
 
-    /** The file's path from the folder that holds the recipe's path, so that the rows do not depend on where the files are. */
+    /**
+     * Returns the file's path relative to the parent of its source, so that the output does not depend on the data's
+     * location.
+     */
     private static String name(ExampleFiles files, RowFile file) {
         Path above = Path.of(files.source().path()).getParent();
         return (above != null && file.path().startsWith(above) ? above.relativize(file.path()) : file.path())
                 .toString();
     }
 
-    /** Each path of the recipe has something to give. */
+    /** Checks that every source yielded examples, and that a requested validation split is not empty. */
     private void checkSides(ExampleCounts counts, String first) throws IOException {
         if (!empty.isEmpty()) {
             throw new IOException(empty.get(0).path() + ": no example is left of it. "

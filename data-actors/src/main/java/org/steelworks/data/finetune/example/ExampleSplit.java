@@ -212,7 +212,7 @@ public record ExampleSplit(List<String> report, int train, int heldOut) {
             }
         }
 
-        /** What else the model reads or learns: rows that differ in it are no duplicates. */
+        /** Returns the tools and reasoning, which also distinguish rows during deduplication. */
         private static String context(Example example) {
             return Objects.toString(example.talk().tools(), "")
                     + example.talk().messages().stream()

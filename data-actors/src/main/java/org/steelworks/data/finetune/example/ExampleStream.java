@@ -14,10 +14,7 @@ import org.steelworks.data.read.input.RowFile;
 import org.steelworks.data.read.record.RawLine;
 import org.steelworks.text.tokens.Tokenizer;
 
-/**
- * What becomes of the rows of files, in their order, whatever the number of threads that encode them. A bounded number of rows is
- * in memory.
- */
+/** Processes the rows of files in parallel, and delivers the outcomes in input order. Memory use is bounded. */
 final class ExampleStream {
     private static final int BATCH_ROWS = 256;
     private static final int BATCH_BYTES = 1 << 19;
@@ -26,19 +23,19 @@ final class ExampleStream {
     private final Function<Learn, Function<RawLine, Outcome>> coders;
     private final int threads;
 
-    /** Hears of each row, on the caller's thread. */
+    /** Receives each row's outcome on the calling thread. */
     interface Rows {
         void row(RowFile file, Outcome outcome) throws IOException;
     }
 
-    /** @param coders give what becomes of a row, on any thread */
+    /** @param coders creates the thread-safe function that maps a row to its outcome */
     ExampleStream(ExamplesSpec spec, Function<Learn, Function<RawLine, Outcome>> coders, int threads) {
         this.spec = spec;
         this.coders = coders;
         this.threads = threads;
     }
 
-    /** A stream that makes tokens. */
+    /** Creates a stream that tokenizes the rows. */
     static ExampleStream encoding(RowsRequest request, Tokenizer tokenizer, int threads) throws IOException {
         ChatCoder chat = ChatCoders.of(request, tokenizer);
         return new ExampleStream(
@@ -81,7 +78,7 @@ final class ExampleStream {
         }
     }
 
-    /** Collects rows until it pays to have them encoded on another thread. */
+    /** Groups rows into batches that are large enough to hand to another thread. */
     private static final class Batches {
         private final Function<RawLine, Outcome> coder;
         private final OrderedTasks<List<Outcome>> tasks;

@@ -13,15 +13,15 @@ import org.steelworks.data.finetune.row.InputReport;
 import org.steelworks.data.read.record.RawLine;
 
 /**
- * A quick look at the files and fields of a recipe. It needs no model and no tokenizer.
+ * A time-limited scan of a recipe's files and fields. It needs no model or tokenizer.
  *
- * @param rows that were read
- * @param complete false if reading stopped early, so the counts are those of the first rows
- * @param invalid rows that are not valid examples
- * @param problem the first invalid row, or why a file cannot be read; empty if there is none
+ * @param rows the number of rows read
+ * @param complete false if reading stopped early, so the counts cover only the first rows
+ * @param invalid the number of invalid rows
+ * @param problem the first invalid row or read error, or empty
  */
 public record ExampleSurvey(InputReport input, long rows, boolean complete, long invalid, String problem) {
-    /** Rows of each path that are counted even on a slow machine. */
+    /** The minimum number of rows read from each path, even after the time limit. */
     private static final int LEAST_ROWS = 256;
 
     /** Ends the reading of a source. */
@@ -32,7 +32,7 @@ public record ExampleSurvey(InputReport input, long rows, boolean complete, long
     /**
      * Reads rows until the time is used up. Each path of the recipe gets an equal share of it.
      *
-     * @param opening is told each file before it is read
+     * @param opening receives each file before it is read
      */
     public static ExampleSurvey of(
             ExamplesSpec spec, RunKind kind, AnswerKeyRule answers, Duration time, Consumer<Path> opening) {

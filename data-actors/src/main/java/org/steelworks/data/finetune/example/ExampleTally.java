@@ -6,7 +6,7 @@ import java.util.TreeMap;
 import org.steelworks.data.finetune.row.ExampleFormat;
 import org.steelworks.data.finetune.row.InputTally;
 
-/** Counts what becomes of rows. Not thread-safe. */
+/** Counts the outcomes of rows. Not thread-safe. */
 final class ExampleTally {
     private final Map<String, Long> formats = new TreeMap<>();
     private final Map<String, Long> leftOut = new TreeMap<>();

@@ -6,7 +6,7 @@ import java.util.List;
 import org.steelworks.core.spec.ExamplesSpec;
 import org.steelworks.text.tokens.Tokenizer;
 
-/** A run's examples as the model will see them, without any rows written. */
+/** Previews a run's examples as the model will see them, without writing any files. */
 public final class ExampleView {
     private final RowsRequest request;
     private final ExampleTally tally = new ExampleTally();
@@ -14,16 +14,16 @@ public final class ExampleView {
     private String fatal = "";
 
     /**
-     * A sample. A conversation that was split has several with the same line.
+     * An encoded sample. A split conversation gives several samples with the same line number.
      *
-     * @param isTrain whether it is learnt from, not only measured
-     * @param line its number in the file
-     * @param rows marked tokens: one row, or those of the chosen and the rejected answer
-     * @param fields of a prompt, what its reward needs, as JSON; null for others
+     * @param isTrain true for training, false for validation
+     * @param line the row's number in the file
+     * @param rows the tokens with their loss mask: one row, or the chosen and the rejected row
+     * @param fields a prompt's reward inputs as JSON, or null for other examples
      */
     public record Shown(boolean isTrain, Path file, long line, List<int[]> rows, String fields) {}
 
-    /** Hears of each example, in the order of the recipe and of the files. */
+    /** Receives each example, in recipe and file order. */
     @FunctionalInterface
     public interface Viewer {
         void example(Shown example) throws IOException;
@@ -62,12 +62,12 @@ public final class ExampleView {
         });
     }
 
-    /** The first row that is no example, with what is wrong with it; empty where there is none. */
+    /** Describes the first invalid row, or returns an empty string if there is none. */
     public String firstBad() {
         return firstBad;
     }
 
-    /** Why a run would refuse the examples that were read; empty where it would not. */
+    /** Returns why a run would reject the examples read so far, or an empty string if it would accept them. */
     public String refusal() {
         if (!fatal.isEmpty()) {
             return fatal;

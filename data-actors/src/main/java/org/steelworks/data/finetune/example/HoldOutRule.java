@@ -20,20 +20,20 @@ final class HoldOutRule {
     private static final int MAX_HELD_OUT = 200;
 
     /**
-     * An example by its hashes, and its place in a file.
+     * An example's hashes and its byte range in a file.
      *
-     * @param question of its first question
-     * @param prompt of all messages before its last answer
-     * @param whole of all that it says
+     * @param question the hash of the first question
+     * @param prompt the hash of all messages before the last answer
+     * @param whole the hash of the whole example
      */
     record Row(long question, long prompt, long whole, long offset, int bytes) {}
 
-    /** Both sides are shuffled. */
+    /** The shuffled training and held-out examples, and the number of distinct prompts. */
     record Sides(List<Row> train, List<Row> heldOut, int prompts) {}
 
     private HoldOutRule() {}
 
-    /** @param rows without duplicates */
+    /** @param rows the deduplicated examples */
     static Sides split(Collection<Row> rows) {
         Map<Long, List<Row>> groups = grouped(rows, Row::question);
         if (groups.size() < MIN_EXAMPLES) {

@@ -2,7 +2,7 @@ package org.steelworks.data.finetune.example;
 
 import java.util.Arrays;
 
-/** How many examples have which length. Takes as much memory as the longest one has tokens. */
+/** A histogram of example lengths. Memory use is proportional to the maximum length. */
 final class LengthCounts {
     private long[] byLength = new long[1024];
     private long count;
@@ -21,7 +21,7 @@ final class LengthCounts {
         return longest;
     }
 
-    /** The shortest length that such a share of the examples does not exceed; 0 where there are none. */
+    /** Returns the given quantile of the lengths, or 0 if there are no examples. */
     int within(double share) {
         long wanted = (long) Math.ceil(share * count);
         long seen = 0;

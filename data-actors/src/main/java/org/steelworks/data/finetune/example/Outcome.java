@@ -5,25 +5,25 @@ import org.steelworks.data.finetune.row.ExampleFormat;
 import org.steelworks.data.finetune.row.FieldUse;
 import org.steelworks.text.chat.WrongTurn;
 
-/** What became of a row. */
+/** The result of processing one input row. */
 sealed interface Outcome {
-    /** Its number in the file. */
+    /** The row's number in its file. */
     long line();
 
-    /** What its fields were used for; empty if it is not an example. */
+    /** How the row's fields were used. Empty for an invalid row. */
     default List<FieldUse> uses() {
         return List.of();
     }
 
     /**
-     * It is learnt from.
+     * The row is used for training or validation.
      *
-     * @param samples one, unless a conversation was split. Each has marked tokens: one row, or the rows of the chosen and the
-     *     rejected answer
-     * @param fields of a prompt, what its reward needs, as JSON; null for others
-     * @param question equal for equal questions
-     * @param length tokens before anything was cut
-     * @param notes what was done to it
+     * @param samples one sample, unless the conversation was split. Each has one row of masked tokens, or a chosen and
+     *     a rejected row.
+     * @param fields a prompt's reward inputs as JSON, or null for other examples
+     * @param question the hash of the first question
+     * @param length the number of tokens before truncation
+     * @param notes the modifications made to the example
      */
     record Used(
             long line,
@@ -37,19 +37,19 @@ sealed interface Outcome {
             implements Outcome {}
 
     /**
-     * It is an example, and no use here.
+     * The row is a valid example that this run cannot use.
      *
-     * @param length as of those that are used
+     * @param length the number of tokens before truncation, or 0 if it was not measured
      */
     record LeftOut(long line, ExampleFormat format, Cause cause, int length, List<FieldUse> uses) implements Outcome {}
 
     /**
-     * It is no example.
+     * The row is not a valid example.
      *
-     * @param cause as reports count it
-     * @param field where the fault is; empty for the whole row
-     * @param problem a sentence with what was found and expected
-     * @param expected empty where the problem says it
+     * @param cause the category under which reports count it
+     * @param field the faulty field, or empty for the whole row
+     * @param problem a sentence on what was found and what was expected
+     * @param expected the expected value, or empty if {@code problem} already states it
      */
     record SetAside(long line, String cause, String field, String problem, String expected, String excerpt)
             implements Outcome {
@@ -63,7 +63,7 @@ sealed interface Outcome {
         }
     }
 
-    /** Why an example is no use. */
+    /** Why a valid example is skipped. */
     enum Cause {
         TOO_LONG("longer than data.sequence_length"),
         NOTHING_LEARNT("no answer left after cutting"),
@@ -84,7 +84,7 @@ sealed interface Outcome {
         }
     }
 
-    /** What was done to an example that is used. */
+    /** A modification made to an example that is used. */
     enum Note {
         CUT("cut to data.sequence_length"),
         SPLIT("split into several samples, because later prompts do not repeat earlier turns exactly"),

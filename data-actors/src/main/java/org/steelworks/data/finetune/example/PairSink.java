@@ -10,9 +10,12 @@ import org.steelworks.data.shard.RowFolder;
 import org.steelworks.data.shard.SourceFile;
 import org.steelworks.text.tokens.Tokenizer;
 
-/** Pairs of answers with what the reference thinks of them, which is asked once all pairs are known. */
+/**
+ * Writes preference pairs with the reference model's log probabilities, which are computed after all pairs have been
+ * collected.
+ */
 final class PairSink implements RowSink {
-    /** Pairs of one call to the reference. */
+    /** The number of pairs per call to the reference model. */
     private static final int TOGETHER = 8;
 
     private final SetPlace place;
@@ -21,7 +24,7 @@ final class PairSink implements RowSink {
     private final RowSpool spool;
     private long learnt;
 
-    /** @param longest tokens of the longest prompt with its answer */
+    /** @param longest the maximum number of tokens in a prompt plus one answer */
     PairSink(SetPlace place, int longest, RowScorer reference) throws IOException {
         this.place = place;
         this.row = ConversationSink.length(longest);

@@ -9,7 +9,7 @@ import org.steelworks.data.shard.RowFolder;
 import org.steelworks.data.shard.SourceFile;
 import org.steelworks.text.tokens.Tokenizer;
 
-/** Prompts with what their reward needs. */
+/** Writes reinforcement learning prompts together with their reward inputs. */
 final class PromptSink implements RowSink {
     private final SetPlace place;
     private final RowSpool spool;
@@ -27,7 +27,7 @@ final class PromptSink implements RowSink {
         longest = Math.max(longest, PromptSample.length(example.samples().get(0).get(0).length, bytes));
     }
 
-    /** Numbers that the longest sample needs. */
+    /** The length of the longest sample, in ints. */
     int longest() {
         return longest;
     }

@@ -6,13 +6,13 @@ import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import org.steelworks.text.chat.PlainKeys;
 
-/** Tells questions apart whatever their letter case and white space, and chooses those that are held out. */
+/** Hashes questions, with case and white space normalized, to assign them to the training or held-out split. */
 final class QuestionHash {
     private static final double RANGE = 0x1p63;
 
     private QuestionHash() {}
 
-    /** The same number for the same question, everywhere and always; not negative. */
+    /** Returns a non-negative hash that is stable across machines and runs. */
     static long of(String question) {
         try {
             String plain = PlainKeys.plain(question.replaceAll("\\s+", " "));
@@ -23,7 +23,7 @@ final class QuestionHash {
         }
     }
 
-    /** Whether a question belongs to the share that is held out. It does so whatever else is in the files. */
+    /** Whether a question is in the held-out share. This does not depend on the other examples. */
     static boolean isHeldOut(long question, double share) {
         return question / RANGE < share;
     }

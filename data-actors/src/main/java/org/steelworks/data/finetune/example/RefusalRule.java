@@ -9,10 +9,11 @@ import org.steelworks.data.finetune.row.InputReport;
 import org.steelworks.text.chat.PlainKeys;
 
 /**
- * Refuses examples of which too many are none: a run on what is left would not be the one that was meant.
+ * Rejects a dataset with too many invalid rows, because training on the remainder is unlikely to be what the user
+ * intended.
  *
- * @param maxBad share of the rows that may be no examples
- * @param first bad row, with what is wrong with it
+ * @param maxBad the maximum share of invalid rows
+ * @param first a description of the first invalid row
  */
 record RefusalRule(double maxBad, ExampleCounts counts, String first) {
 
@@ -38,7 +39,7 @@ record RefusalRule(double maxBad, ExampleCounts counts, String first) {
         return PlainKeys.plain(path.replaceFirst("(?s)[.\\[].*", ""));
     }
 
-    /** Why the examples are refused; empty where they are not. */
+    /** Returns why the dataset is rejected, or an empty string if it is accepted. */
     String problem() {
         if (counts.bad() <= maxBad * counts.rows()) {
             return "";

@@ -15,7 +15,10 @@ import org.steelworks.text.tokens.Tokenizer;
  * and not {@code data.sequence_length}. A preference pair counts as one row with the length of its longer side.
  */
 public final class RowLengths {
-    /** Examples that are read of each source. Encoding them takes seconds, and a larger sample changes an estimate little. */
+    /**
+     * The number of examples read from each source. Encoding them takes seconds, and more would barely change the
+     * estimate.
+     */
     private static final int MAX_EXAMPLES = 20_000;
 
     /** Weight in the mixture by length in tokens. */
@@ -38,7 +41,7 @@ public final class RowLengths {
 
     private RowLengths() {}
 
-    /** Encodes the first examples of each source, and packs them where the run does. Writes nothing. */
+    /** Encodes the first examples of each source, and packs them if the run does. Writes nothing. */
     public static Sides sample(RowsRequest request) throws IOException {
         return sample(request, MAX_EXAMPLES);
     }
@@ -118,7 +121,7 @@ public final class RowLengths {
         return rows;
     }
 
-    /** @param scale rows of the source for each row that was read */
+    /** @param scale the ratio of the source's total rows to the rows read */
     private void add(List<Integer> lengths, ExamplesSpec.Source source, double scale) {
         double weight = source.hasWeight() ? source.weight() : lengths.size() * scale;
         sourceRows.add(Math.round(lengths.size() * scale));
@@ -148,7 +151,7 @@ public final class RowLengths {
         return (double) answerTokens / Math.max(1, pairs);
     }
 
-    /** The rows of each source; extrapolated where only a part of it was read. */
+    /** The number of rows of each source, extrapolated if it was only partly read. */
     public List<Long> sourceRows() {
         return List.copyOf(sourceRows);
     }
@@ -158,12 +161,12 @@ public final class RowLengths {
         return rows == 0;
     }
 
-    /** The number of rows; empty where only a part of them was read. */
+    /** The number of rows, or empty if only some were read. */
     public OptionalLong count() {
         return complete ? OptionalLong.of(rows) : OptionalLong.empty();
     }
 
-    /** Expected length of the longest of {@code draws} rows that are drawn at random; 0 where there are none. */
+    /** Returns the expected maximum length of {@code draws} random rows, or 0 if there are no rows. */
     public double longestOf(double draws) {
         double total =
                 weights.values().stream().mapToDouble(Double::doubleValue).sum();

@@ -7,8 +7,8 @@ import org.steelworks.core.example.MarkedToken;
 import org.steelworks.data.shard.SourceFile;
 
 /**
- * Puts several examples into a row, each into the first row that has room for it. A bounded number of rows is open; the oldest one
- * makes room for another. The same examples in the same order give the same rows.
+ * Packs examples into rows by first fit. When too many rows are open, the oldest is emitted. Deterministic for a given
+ * input order.
  */
 final class RowPacker {
     private static final int OPEN = 256;
@@ -17,7 +17,7 @@ final class RowPacker {
     @SuppressWarnings("ArrayRecordComponent")
     record Row(int[] tokens, List<SourceFile.Source> sources) {}
 
-    /** A row with what is in it so far. */
+    /** A partly filled row. */
     private static final class Open {
         private final int[] tokens;
         private final List<SourceFile.Source> sources = new ArrayList<>();
@@ -30,7 +30,7 @@ final class RowPacker {
         void add(int[] example, SourceFile.Source source) {
             sources.add(source);
             System.arraycopy(example, 0, tokens, used, example.length);
-            // what comes before it in the row is of another example: nobody could foresee its first token
+            // The first token has no loss, because the tokens before it belong to another example.
             tokens[used] = MarkedToken.beginning(MarkedToken.read(MarkedToken.id(example[0])));
             used += example.length;
         }
@@ -43,12 +43,12 @@ final class RowPacker {
     private final int length;
     private final List<Open> open = new ArrayList<>();
 
-    /** @param length tokens of a row */
+    /** @param length the number of tokens per row */
     RowPacker(int length) {
         this.length = length;
     }
 
-    /** Takes an example; gives a row that is done, or null. */
+    /** Adds an example. Returns a finished row, or null. */
     Row add(int[] example, SourceFile.Source source) {
         for (Open row : open) {
             if (length - row.used >= example.length) {
@@ -62,7 +62,7 @@ final class RowPacker {
         return open.size() > OPEN ? open.remove(0).row() : null;
     }
 
-    /** The rows that are still open, in order. */
+    /** Removes and returns the open rows, in order. */
     List<Row> rest() {
         List<Row> rows = open.stream().map(Open::row).toList();
         open.clear();

@@ -14,13 +14,13 @@ import org.steelworks.data.read.record.ReadingRules;
 import org.steelworks.data.read.record.RecordParser;
 import org.steelworks.text.chat.WrongTurn;
 
-/** The first half of encoding a row, which needs no tokenizer: from its bytes to an example. Safe for any thread. */
+/** Parses a row's bytes into an example. This part of encoding needs no tokenizer. Thread-safe. */
 record RowReader(ExampleReader reader, AnswerKeyRule answers) {
     RowReader(ExamplesSpec spec, RunKind kind, AnswerKeyRule answers) {
         this(new ExampleReader(kind, ExampleFormat.form(spec.format()), new FieldMap(spec.fields())), answers);
     }
 
-    /** @param rest makes the outcome of a valid example and its row */
+    /** @param rest computes the outcome for a valid example and its row */
     Outcome read(RawLine line, BiFunction<Example, RowValue, Outcome> rest) {
         JsonRow json = JsonRow.of(line, ReadingRules.CORRECTED, ExampleReader::isBareList);
         if (json.object() == null) {

@@ -4,7 +4,7 @@ import java.io.IOException;
 import org.steelworks.data.shard.SourceFile;
 import org.steelworks.text.tokens.Tokenizer;
 
-/** Takes the examples of a set and makes its rows. Not thread-safe. */
+/** Collects the examples of one set and writes them as training rows. Not thread-safe. */
 interface RowSink extends AutoCloseable {
     void add(Outcome.Used example, SourceFile.Source source) throws IOException;
 
@@ -12,13 +12,13 @@ interface RowSink extends AutoCloseable {
     long examples();
 
     /**
-     * Makes the folder a set of shards, once all examples are there.
+     * Completes the shard set, after all examples have been added.
      *
-     * @param sampleLength numbers of each sample
+     * @param sampleLength the length of each sample, in ints
      */
     RowsReport.RowSet publish(Tokenizer tokenizer, int sampleLength) throws IOException;
 
-    /** Forgets what was not published. */
+    /** Discards unpublished data. */
     @Override
     void close() throws IOException;
 }

@@ -11,9 +11,9 @@ import java.nio.file.Path;
 import java.util.List;
 import org.steelworks.data.shard.SourceFile;
 
-/** Keeps what becomes of examples in a file until all of them are known to be sound. Not thread-safe. */
+/** Buffers encoded examples in a temporary file until all input has been validated. Not thread-safe. */
 final class RowSpool implements AutoCloseable {
-    /** Hears what was kept, in its order. */
+    /** Receives the buffered examples in order. */
     interface Kept {
         void example(int[][] rows, String fields, SourceFile.Source source) throws IOException;
     }

@@ -2,13 +2,13 @@ package org.steelworks.data.finetune.example;
 
 import java.nio.file.Path;
 
-/** Follows the encoding of examples, on the caller's thread. */
+/** Receives progress while examples are encoded, on the calling thread. */
 public interface RowsProgress {
     RowsProgress NONE = new RowsProgress() {};
 
-    /** This file is read next. */
+    /** Called before a file is read. */
     default void opening(Path file) {}
 
-    /** Another row is encoded or set aside. */
+    /** Called after each row, whether valid or not. */
     default void rowDone() {}
 }

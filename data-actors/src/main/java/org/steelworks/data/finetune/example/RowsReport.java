@@ -3,22 +3,22 @@ package org.steelworks.data.finetune.example;
 import java.util.List;
 
 /**
- * What became of a run's examples.
+ * The result of encoding a run's examples.
  *
- * @param sampleLength numbers of a sample
- * @param train sets of rows, as the recipe names their files; a single one where files without weights are read in a fixed order
- * @param validation the same for what is only measured
- * @param examples what the files held, and what is in no row
+ * @param sampleLength the length of a sample, in ints
+ * @param train one set per source in the recipe, or a single set if unweighted sources are read in a fixed order
+ * @param validation the validation sets
+ * @param examples statistics on the used and unused input rows
  */
 public record RowsReport(int sampleLength, List<RowSet> train, List<RowSet> validation, ExampleCounts examples) {
     /**
-     * A folder of rows.
+     * A folder of encoded rows.
      *
-     * @param folder its name in the folder of all
-     * @param weight its share of the mixture
-     * @param samples rows, pairs or prompts
-     * @param examples more than samples where several share a row
-     * @param learnt tokens that are learnt
+     * @param folder its name within the output folder
+     * @param weight its mixture weight
+     * @param samples the number of rows, pairs or prompts
+     * @param examples the number of examples, which exceeds {@code samples} with packing
+     * @param learnt the number of tokens with a loss
      */
     public record RowSet(String folder, double weight, long samples, long examples, long learnt) {
         /** With its samples as its weight, a mixture takes each sample of each set exactly once per epoch. */
@@ -32,7 +32,7 @@ public record RowsReport(int sampleLength, List<RowSet> train, List<RowSet> vali
         validation = List.copyOf(validation);
     }
 
-    /** Samples of one pass. */
+    /** The number of training samples per epoch. */
     public long samples() {
         return train.stream().mapToLong(RowSet::samples).sum();
     }

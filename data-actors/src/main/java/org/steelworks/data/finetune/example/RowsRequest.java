@@ -10,14 +10,14 @@ import org.steelworks.text.tokens.InvalidTokenizer;
 import org.steelworks.text.tokens.Tokenizer;
 
 /**
- * Which rows a fine-tuning run needs.
+ * Specifies how to encode a fine-tuning run's data.
  *
- * @param examples what they are made of
- * @param objective what is made of them
- * @param sequenceLength tokens of the longest example
- * @param tokenizer its folder
- * @param own the chat template of the starting model; null for the one in the tokenizer's folder, if any
- * @param answers says which right answers the run's reward can use
+ * @param examples the input files and their settings
+ * @param objective the training objective, which determines the kind of samples
+ * @param sequenceLength the maximum number of tokens per example
+ * @param tokenizer the tokenizer's folder
+ * @param own the starting model's chat template, or null to use the one in the tokenizer's folder, if any
+ * @param answers validates reference answers for the run's reward
  */
 public record RowsRequest(
         ExamplesSpec examples,
@@ -26,16 +26,17 @@ public record RowsRequest(
         Path tokenizer,
         ChatTemplateText own,
         AnswerKeyRule answers) {
-    /** For a model whose chat template lies with its tokenizer. */
+    /** Uses the chat template in the tokenizer's folder. */
     public RowsRequest(
             ExamplesSpec examples, ObjectiveSpec objective, int sequenceLength, Path tokenizer, AnswerKeyRule answers) {
         this(examples, objective, sequenceLength, tokenizer, null, answers);
     }
 
     /**
-     * The chat template that the rows follow.
+     * Returns the chat template to train with.
      *
-     * @throws InvalidTokenizer where the recipe asks for the model's and the model has none, or for thinking that it lacks
+     * @throws InvalidTokenizer if the recipe requests the model's template and there is none, or requests thinking that
+     *     the template lacks
      */
     public ChatTemplateText template() throws IOException {
         Optional<ChatTemplateText> named = TemplateRule.trained(examples.template(), examples.system(), ofModel());

@@ -11,7 +11,10 @@ import java.nio.file.Path;
 import org.steelworks.data.finetune.row.InputReport;
 import org.steelworks.data.read.input.RowFile;
 
-/** Keeps the rows that are no examples, a line each, and the first of them for a message. There is no file where none is bad. */
+/**
+ * Writes invalid rows to a quarantine file, and remembers the first for error messages. The file is created only when
+ * needed.
+ */
 final class SetAsideFile implements AutoCloseable {
     static final String NAME = "quarantine.jsonl";
     private static final JsonMapper JSON = new JsonMapper();
@@ -41,12 +44,12 @@ final class SetAsideFile implements AutoCloseable {
         }
     }
 
-    /** A row and what is wrong with it, for people. */
+    /** Formats a row's location and problem. */
     static String place(RowFile source, Outcome.SetAside row) {
         return InputReport.visible(source.place(row.line()) + ": " + row.problem());
     }
 
-    /** The first bad row; empty where there is none. */
+    /** Describes the first invalid row, or returns an empty string if there is none. */
     String first() {
         return first;
     }

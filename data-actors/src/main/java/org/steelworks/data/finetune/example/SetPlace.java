@@ -4,13 +4,13 @@ import java.nio.file.Path;
 import org.steelworks.text.tokens.Tokenizer;
 
 /**
- * Where a set of rows goes.
+ * The destination of one set of rows.
  *
- * @param out folder of all sets
- * @param name of this one's folder
- * @param weight its share of the mixture
- * @param tokenizer folder of the tokenizer
- * @param pad id that fills rows up, which are known by their marks
+ * @param out the parent folder of all sets
+ * @param name the name of this set's folder
+ * @param weight its mixture weight
+ * @param tokenizer the tokenizer's folder
+ * @param pad the token ID for padding, which is recognized by its mark and not by this ID
  */
 record SetPlace(Path out, String name, double weight, Path tokenizer, int pad) {
     static SetPlace of(Path out, String name, double weight, Path folder, Tokenizer tokenizer) {

@@ -32,8 +32,9 @@ final class TemplateCoder implements ChatCoder {
     private final boolean isQwen;
 
     /**
-     * @param takesTokens whether a special token that a message spells is one
-     * @param isQwen for {@code data.template: qwen}, which keeps all reasoning and learns the line feed after an answer
+     * @param takesTokens whether special tokens in a message are encoded as such, rather than as plain text
+     * @param isQwen true for {@code data.template: qwen}, which keeps all reasoning and trains on the line feed after
+     *     an answer
      */
     TemplateCoder(Tokenizer tokenizer, ChatRenderer renderer, boolean takesTokens, boolean isQwen) {
         this.renderer = renderer;

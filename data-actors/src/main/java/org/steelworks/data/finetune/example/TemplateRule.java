@@ -37,10 +37,10 @@ public final class TemplateRule {
     private TemplateRule() {}
 
     /**
-     * The value of {@code data.template} where a recipe does not give one.
+     * Returns the default of {@code data.template}.
      *
      * @param own the starting model's template
-     * @param tokenizer its folder, which is read only if there is no template
+     * @param tokenizer the tokenizer's folder, which is read only if there is no template
      */
     public static String defaultName(Optional<ChatTemplateText> own, Path tokenizer) throws IOException {
         if (own.isPresent()) {
@@ -77,12 +77,12 @@ public final class TemplateRule {
     }
 
     /**
-     * The template of a run; empty where the recipe asks for the model's and the model has none.
+     * Returns a run's template, or empty if the recipe requests the model's template and there is none.
      *
      * @param name the value of {@code data.template}
      * @param system the value of {@code data.system}, or null
-     * @param own the starting model's template, which is kept where it renders the same text; for {@code plain}, the result of
-     *     {@link #plain}
+     * @param own the starting model's template, which is kept if it renders the same text. For {@code plain}, pass the
+     *     result of {@link #plain}.
      */
     public static Optional<ChatTemplateText> trained(String name, String system, Optional<ChatTemplateText> own) {
         Optional<ChatTemplateText> named = name.equals(ExamplesSpec.MODEL) || name.equals(ExamplesSpec.PLAIN)

@@ -13,11 +13,11 @@ import org.steelworks.text.chat.Reasoning;
 import org.steelworks.text.tokens.Tokenizer;
 
 /**
- * Shortens the texts of a conversation until it fits. The chat template is applied to the result, so every turn keeps its markers.
- * The longest messages lose their ends first. Tool calls and reasoning are never shortened, because a part of them is malformed.
+ * Truncates the messages of a conversation until it fits, longest first. The chat template is applied afterwards, so
+ * every turn keeps its markers. Tool calls and reasoning are never truncated, since that would make them malformed.
  *
- * @param room tokens that the conversation may have
- * @param length the tokens of a conversation
+ * @param room the token budget
+ * @param length counts the tokens of a conversation
  */
 record TextCut(Tokenizer tokenizer, int room, ToIntFunction<List<ChatMessage>> length) {
     /** A later exchange is omitted if its messages would be cut to fewer tokens, since such fragments teach nothing. */
@@ -80,9 +80,9 @@ record TextCut(Tokenizer tokenizer, int room, ToIntFunction<List<ChatMessage>> l
     }
 
     /**
-     * Lowers one limit for the texts of all messages from {@code first} on, until the conversation fits.
+     * Lowers a common token limit for the messages from {@code first} on, until the conversation fits.
      *
-     * @param least the lowest limit that is tried
+     * @param least the lowest limit to try
      */
     private Optional<List<ChatMessage>> shortened(List<ChatMessage> messages, int first, int least) {
         List<Text> texts = messages.subList(first, messages.size()).stream()

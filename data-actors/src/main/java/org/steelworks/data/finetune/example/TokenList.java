@@ -2,7 +2,7 @@ package org.steelworks.data.finetune.example;
 
 import java.util.Arrays;
 
-/** Token ids that grow. */
+/** A growable list of token IDs. */
 final class TokenList {
     private int[] ids = new int[64];
     private int size;
@@ -16,7 +16,7 @@ final class TokenList {
         return this;
     }
 
-    /** What was added since the last time. */
+    /** Returns the contents and clears the list. */
     int[] take() {
         int[] taken = Arrays.copyOf(ids, size);
         size = 0;

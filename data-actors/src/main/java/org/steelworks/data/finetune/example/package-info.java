@@ -1,2 +1,2 @@
-/** Conversations, pairs and prompts as rows of marked tokens, which fine-tuning learns from. */
+/** Encodes conversations, preference pairs and prompts as token rows with loss masks, for fine-tuning. */
 package org.steelworks.data.finetune.example;

@@ -36,7 +36,7 @@ final class Dialogue {
     /**
      * Reads everything except an answer that has a field of its own.
      *
-     * @param wanted the form that counts if the row has several; null prefers a list
+     * @param wanted the form to use if the row has several. Null prefers a list.
      * @return false if the row has neither a list nor a question
      */
     boolean read(RowFields row, Talk.Form wanted) {

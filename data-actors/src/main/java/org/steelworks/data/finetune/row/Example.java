@@ -5,10 +5,10 @@ import java.util.List;
 import org.steelworks.text.chat.ChatMessage;
 import org.steelworks.text.chat.Talk;
 
-/** What a row says, before it is tokens. */
+/** The parsed content of a row, before tokenization. */
 public sealed interface Example {
 
-    /** The conversation up to where the assistant speaks last, or is to speak. */
+    /** The conversation through its last answer, or the prompt of a pair or of an unanswered example. */
     Talk talk();
 
     ExampleFormat format();
@@ -19,11 +19,11 @@ public sealed interface Example {
     }
 
     /**
-     * A conversation to learn from.
+     * A conversation for supervised fine-tuning.
      *
      * @param trained for each answer that follows a question, whether the row allows loss on it
-     * @param unasked answers in front of the first question, which are only read
-     * @param unanswered messages behind the last answer, which were left out
+     * @param unasked the number of answers before the first question, which serve only as context
+     * @param unanswered the number of messages dropped after the last answer
      */
     record Answers(
             Talk talk, ExampleFormat format, List<Boolean> trained, int unasked, int unanswered, boolean undesirable)
@@ -33,9 +33,10 @@ public sealed interface Example {
     record Pair(Talk talk, ExampleFormat format, ChatMessage chosen, ChatMessage rejected) implements Example {}
 
     /**
-     * A prompt that is to be answered.
+     * A prompt for reinforcement learning.
      *
-     * @param fields all that the row says, with the prompt's text in {@code prompt} and the right answer in {@code answer}
+     * @param fields all fields of the row, with the prompt's text in {@code prompt} and the reference answer in
+     *     {@code answer}
      */
     record Prompt(Talk talk, ExampleFormat format, ObjectNode fields, boolean undesirable) implements Example {}
 }

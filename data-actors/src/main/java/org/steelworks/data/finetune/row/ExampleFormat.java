@@ -2,7 +2,7 @@ package org.steelworks.data.finetune.row;
 
 import org.steelworks.text.chat.Talk;
 
-/** What a row of a file with examples is. */
+/** The layout of an example row. */
 public enum ExampleFormat {
     /** Fields for question and answer. */
     ALPACA("alpaca"),
@@ -34,7 +34,7 @@ public enum ExampleFormat {
         };
     }
 
-    /** Which fields of a row count for a recipe's word; null where its content decides. */
+    /** Returns the form that a recipe's format name selects, or null for automatic detection. */
     public static Talk.Form form(String said) {
         return switch (said) {
             case "alpaca" -> Talk.Form.FIELDS;

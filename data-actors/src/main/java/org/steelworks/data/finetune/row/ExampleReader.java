@@ -16,10 +16,10 @@ import org.steelworks.text.chat.Turns;
 import org.steelworks.text.chat.WrongTurn;
 
 /**
- * Makes examples of a file's rows, and marks the values that they consist of. Safe for any thread.
+ * Parses rows into examples, and marks the values that were used. Thread-safe.
  *
- * @param kind of the run, which says whether it needs conversations, pairs or prompts
- * @param form of conversations that counts where a row has several; null where its content decides
+ * @param kind the kind of run, which determines whether conversations, pairs or prompts are needed
+ * @param form the conversation form to use if a row has several, or null to detect it
  */
 public record ExampleReader(RunKind kind, Talk.Form form, FieldMap fields) {
     private static final List<String> CHOSEN = List.of(
@@ -56,7 +56,7 @@ public record ExampleReader(RunKind kind, Talk.Form form, FieldMap fields) {
         return !isAnswer(message) && !message.role().equals(Turn.SYSTEM);
     }
 
-    /** @throws WrongTurn where the row is no such example */
+    /** @throws WrongTurn if the row is not a valid example for this kind of run */
     public Example read(RowValue value) {
         RowFields row = new RowFields(value, fields.values(value));
         boolean readsReasoning =
@@ -154,7 +154,10 @@ public record ExampleReader(RunKind kind, Talk.Form form, FieldMap fields) {
         return !desirable.get();
     }
 
-    /** Answers are learnt that have a question; what nobody answers is left out. */
+    /**
+     * Builds an SFT example. Only answers that follow a question are trained on, and messages after the last answer are
+     * dropped.
+     */
     private static Example answers(Dialogue dialogue, List<Turn> turns, ExampleFormat format, boolean undesirable) {
         int end = turns.size();
         while (end > 0 && !turns.get(end - 1).is(Turn.ASSISTANT)) {
@@ -263,7 +266,7 @@ public record ExampleReader(RunKind kind, Talk.Form form, FieldMap fields) {
 
     private static Example prompt(RowFields row, Dialogue dialogue) {
         List<Turn> turns = dialogue.turns();
-        // what the file's own assistant said at the end is what the model is to say
+        // A final assistant message serves as the reference answer.
         Turn said = endsWithAnswer(turns) ? turns.remove(turns.size() - 1) : null;
         if (turns.stream().noneMatch(turn -> turn.is(Turn.USER) || turn.is(Turn.TOOL))) {
             throw new WrongTurn(

@@ -9,12 +9,12 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * Which files a recipe's examples come from, and what each field of their rows was used for.
+ * Reports which files a recipe's examples come from, and how each field was used.
  *
- * @param files those that were read, in order; the list is bounded
- * @param moreFiles files that were read and are not listed
- * @param notes sentences about files, or parts of files, that were not read
- * @param fields of the rows that are valid examples
+ * @param files the first files read, in order
+ * @param moreFiles the number of files read but not listed
+ * @param notes notes on files, or parts of files, that were skipped
+ * @param fields the fields of the valid rows
  */
 public record InputReport(List<File> files, long moreFiles, List<String> notes, List<Field> fields) {
     /** For runs whose rows were made before there was a report. */
@@ -30,8 +30,8 @@ public record InputReport(List<File> files, long moreFiles, List<String> notes, 
      *
      * @param source the name of the recipe's path
      * @param use null if the field was not used
-     * @param rows that have the field with this use
-     * @param example the start of the first unused value; empty for a used field
+     * @param rows the number of rows that have the field with this use
+     * @param example the start of the first unused value, or empty for a used field
      */
     public record Field(String source, String name, String use, long rows, String example) {}
 

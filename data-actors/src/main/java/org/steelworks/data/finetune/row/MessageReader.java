@@ -40,9 +40,10 @@ record MessageReader(boolean readsReasoning, boolean readsLossFlags) {
     }
 
     /**
-     * The message or list of messages that a value holds or spells; null if it is ordinary text.
+     * Returns the message or list of messages in a value, parsing a string if necessary. Returns null for ordinary
+     * text.
      *
-     * @throws WrongTurn if a text starts as a list of messages and cannot be parsed
+     * @throws WrongTurn if a string starts like a list of messages but cannot be parsed
      */
     static RowValue messagesIn(RowValue value) {
         RowValue inner = value.parsed();
@@ -127,7 +128,7 @@ record MessageReader(boolean readsReasoning, boolean readsLossFlags) {
         return turn;
     }
 
-    /** @param results receives tool results; null where there can be none */
+    /** @param results receives tool results, or null if they are not allowed */
     private void content(RowValue value, Turn turn, List<Turn> results) {
         JsonNode node = value.node();
         boolean isParts =

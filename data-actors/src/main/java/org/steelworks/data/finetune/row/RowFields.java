@@ -13,7 +13,7 @@ import org.steelworks.core.spec.FieldRole;
 record RowFields(RowValue object, Map<FieldRole, RowValue> mapped) {
     private static final int NAMES_SHOWN = 30;
 
-    /** Null if there is none. */
+    /** Returns the value for a role, or null if there is none. */
     RowValue get(FieldRole role, List<String> names) {
         return isMapped(role) ? mapped.get(role) : object.field(names);
     }

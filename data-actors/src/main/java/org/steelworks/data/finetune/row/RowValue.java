@@ -28,7 +28,7 @@ public final class RowValue {
 
     private List<RowValue> children;
     private String plainKey;
-    /** The list or object that this text spells, once it was asked for. */
+    /** Caches the list or object parsed from this string. */
     private RowValue parsed;
     /** The columns that a template combined into this value. */
     private List<RowValue> parts = List.of();
@@ -60,7 +60,7 @@ public final class RowValue {
         return node;
     }
 
-    /** The plain spelling of its key; empty in a list. */
+    /** The normalized key, or empty for a list element. */
     String name() {
         if (plainKey == null) {
             plainKey = key == null ? "" : PlainKeys.plain(key);
@@ -68,7 +68,7 @@ public final class RowValue {
         return plainKey;
     }
 
-    /** Its place for messages, such as {@code messages[2].role}. */
+    /** The path for error messages, such as {@code messages[2].role}. */
     String place() {
         return path(true);
     }
@@ -101,9 +101,9 @@ public final class RowValue {
     }
 
     /**
-     * The first of the named fields that holds something, else the first that is not null, else null.
+     * Returns the first nonempty field with one of the names, else the first non-null one, else null.
      *
-     * @param names in their plain spelling
+     * @param names normalized keys
      */
     RowValue field(List<String> names) {
         RowValue empty = null;
@@ -155,7 +155,7 @@ public final class RowValue {
         reserved = true;
     }
 
-    /** The list or object that a text spells as JSON or as Python prints it; otherwise this value. */
+    /** Parses a string that holds a JSON or Python list or object. Returns this value for anything else. */
     RowValue parsed() {
         if (parsed == null) {
             JsonNode inner = node.isTextual() ? CellLiteral.parse(node.textValue()) : null;
@@ -202,7 +202,7 @@ public final class RowValue {
                 : text.substring(0, text.offsetByCodePoints(0, EXAMPLE_CHARACTERS)) + "…";
     }
 
-    /** Marks it, with all that is inside it, as used. The first use counts. */
+    /** Marks this value and its children as used. Only the first use is recorded. */
     void use(Use as) {
         use(as, null);
     }

@@ -28,7 +28,7 @@ final class Turn {
     private String callId = "";
     private String toolName = "";
 
-    /** @param place of its text, for messages */
+    /** @param place the path of the message's text, for error messages */
     Turn(String role, String place) {
         this.role = role;
         this.place = place;

@@ -1,2 +1,2 @@
-/** What a row of a fine-tuning file says, in the forms that other tools define, and which of its fields were used. */
+/** Parses fine-tuning rows in the formats of other tools, and tracks which fields were used. */
 package org.steelworks.data.finetune.row;

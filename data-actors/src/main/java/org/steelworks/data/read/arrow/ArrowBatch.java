@@ -32,8 +32,8 @@ import org.steelworks.data.read.record.NullMembers;
 import org.steelworks.data.read.record.RowBytes;
 
 /**
- * Decodes the columns of one record batch, in the order of the schema, as the Arrow columnar format defines them. Damage
- * shows as a {@link DamagedInput} or as any runtime exception. Not thread-safe.
+ * Decodes the columns of one Arrow record batch, in schema order. Corrupt data causes a {@link DamagedInput} or any
+ * runtime exception. Not thread-safe.
  */
 final class ArrowBatch {
     private static final int DEEPEST = 64;
@@ -73,7 +73,7 @@ final class ArrowBatch {
         this.dictionaries = dictionaries;
     }
 
-    /** The next column. One that is not wanted is passed without reading its buffers, and must not be used. */
+    /** Returns the next column. If {@code wanted} is false, its buffers are skipped and the result must not be used. */
     Column next(Field field, boolean wanted) throws IOException {
         loads = wanted;
         return column(field, field.dictionary() != null, false, 0);

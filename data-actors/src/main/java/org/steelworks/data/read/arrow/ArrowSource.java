@@ -24,7 +24,7 @@ import org.steelworks.data.read.record.RowBytes;
 
 /** The rows of an Arrow file as JSON objects. One batch and the dictionaries are in memory. Not thread-safe. */
 public final class ArrowSource implements RecordSource {
-    /** Fields at all levels. A damaged schema may refer to itself. */
+    /** The limit on fields at all nesting levels. A corrupt schema may be cyclic. */
     private static final int MOST_FIELDS = 1 << 16;
 
     private final ArrowMessages file;
@@ -54,7 +54,7 @@ public final class ArrowSource implements RecordSource {
      * Opens a file and reads its schema.
      *
      * @param wanted which columns to read
-     * @param longest longest row read, in bytes
+     * @param longest the maximum row size, in bytes
      * @throws DamagedInput if nothing can be read
      */
     public static ArrowSource open(Path path, Predicate<String> wanted, int longest) throws IOException {
@@ -179,7 +179,7 @@ public final class ArrowSource implements RecordSource {
         }
     }
 
-    /** Bytes of the file that were passed so far. */
+    /** The number of bytes read or skipped so far. */
     public long bytesRead() {
         return file.position();
     }

@@ -7,7 +7,7 @@ import org.steelworks.data.read.record.MalformedRecord;
 import org.steelworks.data.read.record.RawReader;
 import org.steelworks.data.read.record.RawRecord;
 
-/** Questions by their titles, with an answer each; descriptions and categories are left out. */
+/** Reads Baidu QA records as chat text, with the title as the question. Descriptions and categories are omitted. */
 final class BaiduQaReader implements RawReader {
     @Override
     public RawRecord read(JsonNode record) throws MalformedRecord {

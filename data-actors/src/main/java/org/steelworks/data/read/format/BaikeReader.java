@@ -7,7 +7,10 @@ import org.steelworks.data.read.record.MalformedRecord;
 import org.steelworks.data.read.record.RawReader;
 import org.steelworks.data.read.record.RawRecord;
 
-/** Encyclopaedia entries: title：summary, then title：content of each section, without separators. */
+/**
+ * Reads Baidu Baike encyclopedia entries. The text is "title：summary", followed directly by "title：content" for each
+ * section.
+ */
 final class BaikeReader implements RawReader {
     private static final char COLON = '：';
 

@@ -10,8 +10,8 @@ import org.steelworks.data.read.record.RawRecord;
 import org.steelworks.data.read.record.ReadingRules;
 
 /**
- * Conversations to chat text. An item at an even place from {@code human} is a question, one at an odd place from
- * {@code assistant} an answer, all others are dropped; question i goes with answer i.
+ * Converts BELLE conversations to chat text. A {@code human} turn at an even index is a question, and an
+ * {@code assistant} turn at an odd index is an answer. Other turns are dropped. Question i is paired with answer i.
  */
 final class BelleConversationReader implements RawReader {
     private final ChatText chat;
@@ -48,7 +48,7 @@ final class BelleConversationReader implements RawReader {
         return place % 2 == 1 && from.equals("assistant");
     }
 
-    /** Beside other fields the turns that are in no pair, by their speaker. */
+    /** Returns the unused fields, and the unpaired turns labeled by speaker. */
     @Override
     public List<String> leftOut(JsonNode record) {
         List<String> names = new ArrayList<>(Fields.besides(record, "conversations"));

@@ -7,7 +7,10 @@ import org.steelworks.data.read.record.MalformedRecord;
 import org.steelworks.data.read.record.RawReader;
 import org.steelworks.data.read.record.RawRecord;
 
-/** Instructions: the instruction, a line feed, the output. Not a chat text, and {@code input} is left out. */
+/**
+ * Reads BELLE instructions as plain text: the instruction, a line feed and the output. The {@code input} field is
+ * omitted.
+ */
 final class BelleInstructionReader implements RawReader {
     @Override
     public RawRecord read(JsonNode record) throws MalformedRecord {

@@ -3,7 +3,7 @@ package org.steelworks.data.read.format;
 import java.util.List;
 import org.steelworks.data.read.record.ReadingRules;
 
-/** The chat texts of the original's question and conversation sets. Immutable, safe for any thread. */
+/** Formats questions and conversations as chat text, as Steel-LLM does. Immutable and thread-safe. */
 final class ChatText {
     private static final String STRIPPED_BY_ORIGINAL = "<|im_end>\n";
 
@@ -13,7 +13,7 @@ final class ChatText {
         this.rules = rules;
     }
 
-    /** One question with its answer, which is left open: the end of the turn is written when the text is packed. */
+    /** Formats one question and its answer. The final end-of-turn token is omitted, because packing appends it. */
     static String single(String question, String answer) {
         String open = SourceText.turn("assistant", answer);
         return SourceText.SYSTEM_TURN
@@ -21,7 +21,7 @@ final class ChatText {
                 + open.substring(0, open.length() - SourceText.TURN_END.length());
     }
 
-    /** Question i with answer i, as many as both have; the last answer is left open. */
+    /** Pairs question i with answer i, and drops unpaired turns. The final end-of-turn token is omitted. */
     String conversation(List<String> questions, List<String> answers) {
         StringBuilder text = new StringBuilder(SourceText.SYSTEM_TURN);
         for (int i = 0; i < Math.min(questions.size(), answers.size()); i++) {

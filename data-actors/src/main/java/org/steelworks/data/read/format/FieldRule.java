@@ -10,30 +10,30 @@ import com.fasterxml.jackson.databind.json.JsonMapper;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Where a JSON row keeps its text. */
+/** Selects the fields of a JSON row that contain its text. */
 public enum FieldRule {
-    /** In {@code text}. */
+    /** The {@code text} field. */
     TEXT,
-    /** In {@code content}, or, for exam questions, in {@code q_main} and the fields that go with it. */
+    /** The {@code content} field or, for exam questions, {@code q_main} with its options and answer. */
     WANJUAN;
 
-    /** What a row gives. */
+    /** The result of reading a row. */
     public sealed interface Row {}
 
     /** A document. */
     public record Text(String text) implements Row {}
 
-    /** No document. The original passes over such a row ({@code stops} false) or ends its process there. */
+    /** A row without a document. Steel-LLM aborts on it if {@code stops} is true, and otherwise skips it. */
     public record Unusable(String reason, boolean stops) implements Row {}
 
     private static final List<String> QUESTION =
             List.of("q_main", "option_a", "option_b", "option_c", "option_d", "option_e");
 
-    /** All fields of an exam question that its text is made of. */
+    /** The fields that make up the text of an exam question. */
     static final List<String> EXAM = Stream.concat(QUESTION.stream(), Stream.of("std_ans", "answer_detail"))
             .toList();
 
-    /** As Python's parser: NaN and Infinity are numbers, strings have any length. */
+    /** Matches Python's parser: NaN and Infinity are numbers, and strings have no length limit. */
     private static final JsonMapper JSON = JsonMapper.builder(JsonFactory.builder()
                     .streamReadConstraints(StreamReadConstraints.builder()
                             .maxStringLength(Integer.MAX_VALUE)
@@ -44,7 +44,7 @@ public enum FieldRule {
             .enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
             .build();
 
-    /** What a line gives. */
+    /** Parses a JSON line and extracts its text. */
     public Row read(String line) {
         JsonNode row;
         try {
@@ -61,7 +61,7 @@ public enum FieldRule {
         return of(row);
     }
 
-    /** What a row that is a JSON object gives. */
+    /** Extracts the text of a JSON object. */
     public Row of(JsonNode row) {
         return switch (this) {
             case TEXT -> row.has("text") ? string(row, "text") : missing(row, "text");

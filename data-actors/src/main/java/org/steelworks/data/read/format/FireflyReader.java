@@ -7,7 +7,7 @@ import org.steelworks.data.read.record.MalformedRecord;
 import org.steelworks.data.read.record.RawReader;
 import org.steelworks.data.read.record.RawRecord;
 
-/** Tasks with an input and a target; the kind of task must be there and is left out. */
+/** Reads a Firefly task's input and target as chat text. The {@code kind} field is required but unused. */
 final class FireflyReader implements RawReader {
     @Override
     public RawRecord read(JsonNode record) throws MalformedRecord {

@@ -7,7 +7,7 @@ import org.steelworks.data.read.record.RawReader;
 import org.steelworks.data.read.record.RawRecord;
 import org.steelworks.data.read.record.TextField;
 
-/** Records with a text in one field; the text stays as it is. */
+/** Reads the text from one field of a record, unchanged. */
 final class JsonlReader implements RawReader {
     private final TextField field;
 

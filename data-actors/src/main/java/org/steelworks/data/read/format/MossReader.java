@@ -9,7 +9,10 @@ import org.steelworks.data.read.record.RawReader;
 import org.steelworks.data.read.record.RawRecord;
 import org.steelworks.data.read.record.ReadingRules;
 
-/** Conversations in turns of {@code human} and {@code assistant}; the category must be there and is left out. */
+/**
+ * Reads MOSS conversations of {@code human} and {@code assistant} turns. The {@code category} field is required but
+ * unused.
+ */
 final class MossReader implements RawReader {
     private final ChatText chat;
 

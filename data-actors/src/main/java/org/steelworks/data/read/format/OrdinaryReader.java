@@ -16,17 +16,17 @@ import org.steelworks.text.chat.PlainKeys;
 import org.steelworks.text.chat.Turns;
 
 /**
- * Records as people have them. A complete text is the text, whatever lies beside it; else the record is a conversation, whose
- * turns become chat text; else the text is in one of the other fields that usually have it.
+ * Reads records in common layouts. It tries a text field first, then a conversation (rendered as chat text), then other
+ * fields that often hold text.
  */
 public final class OrdinaryReader implements RawReader {
     private static final List<String> TEXT = List.of("text", "文本", "正文");
     private static final List<String> BODIES =
             List.of("content", "body", "article", "document", "passage", "story", "raw_content", "markdown", "code");
-    /** Beside a question or an answer these are parts of it. */
+    /** Fallback text fields. They are tried last, because they may also be part of a question or an answer. */
     private static final List<String> OTHERS =
             joined(BODIES, List.of("内容", "全文", "completion", "output", "response", "answer"));
-    /** Columns that a table is read with. */
+    /** The columns to read from a table. */
     static final List<String> COLUMNS = joined(
             List.of("text"),
             BODIES,
@@ -50,7 +50,7 @@ public final class OrdinaryReader implements RawReader {
 
     private final TextField field;
 
-    /** @param field comes first where a record has it */
+    /** @param field the text field to try first */
     public OrdinaryReader(TextField field) {
         this.field = field;
     }
@@ -69,7 +69,7 @@ public final class OrdinaryReader implements RawReader {
         Optional<List<ChatMessage>> turns = Turns.of(keys);
         if (turns.isPresent() && !turns.get().isEmpty()) {
             String chat = ChatTemplate.STEEL.render(turns.get());
-            // The end of the last turn is written when the text is packed.
+            // Packing appends the final end-of-turn token.
             return new RawRecord.Text(chat.substring(0, chat.length() - END.length()));
         }
         JsonNode other = keys.first(OTHERS);
@@ -85,7 +85,7 @@ public final class OrdinaryReader implements RawReader {
         throw new MalformedRecord("no field holds a text (" + names(record) + "); name it with --text-field");
     }
 
-    /** Whether texts are usually in a field of that plain name. */
+    /** Whether a field with this normalized name usually holds text. */
     public static boolean isKnown(String plainName) {
         return TEXT.contains(plainName) || OTHERS.contains(plainName) || Turns.isKnown(plainName);
     }

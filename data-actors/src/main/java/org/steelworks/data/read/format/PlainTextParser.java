@@ -8,7 +8,7 @@ import org.steelworks.data.read.record.RawRecord;
 import org.steelworks.data.read.record.RecordParser;
 import org.steelworks.text.StrictUtf8;
 
-/** The bytes are the text itself; blanks and line ends around it are taken away. Safe for any thread. */
+/** Decodes a record as plain UTF-8 text and strips surrounding whitespace. Thread-safe. */
 final class PlainTextParser implements RawParser {
     @Override
     public RawRecord parse(RawLine record, Consumer<String> leftOut) {

@@ -10,9 +10,9 @@ import org.steelworks.data.read.record.ReadingRules;
 import org.steelworks.data.read.record.RecordParser;
 import org.steelworks.data.read.record.TextField;
 
-/** The raw formats. */
+/** The supported formats of raw input files. */
 public enum RawFormat {
-    /** Decided per file by its content. */
+    /** Detected from each file's content. */
     AUTO("auto"),
     /** Encyclopaedia entries: {@code title, summary, sections:[{title,content}]}. */
     BAIKE("baike"),
@@ -28,7 +28,7 @@ public enum RawFormat {
     FIREFLY("firefly"),
     /** Tables of questions and answers: {@code INSTRUCTION, RESPONSE, SOURCE, METADATA}. */
     ZHIHU("zhihu"),
-    /** One array of articles a file: {@code completion}. */
+    /** One JSON array of articles per file: {@code completion}. */
     WIKI("wiki"),
     /** Pages ({@code content}) and exam questions ({@code q_main} and more), in archives or unpacked. */
     WANJUAN("wanjuan"),
@@ -42,13 +42,13 @@ public enum RawFormat {
     TXT("txt"),
     /** Plain text; every line is a document. */
     TXT_LINES("txt-lines"),
-    /** Records as people have them: a text, or a conversation in any usual form. */
+    /** Records in common layouts: a text or a conversation. */
     RECORDS("records"),
     /** Plain text; the file is one document. */
     DOCUMENT("document"),
     /** A web page. */
     PAGE("page"),
-    /** A document of Word, OpenDocument, RTF, EPUB or PDF. */
+    /** A Word, OpenDocument, RTF, EPUB or PDF document. */
     OFFICE("office"),
     /** A web crawl: WARC, or Common Crawl's WET. */
     WARC("warc");
@@ -82,7 +82,10 @@ public enum RawFormat {
                         () -> new IllegalArgumentException("format \"" + key + "\" is not known; known are " + keys()));
     }
 
-    /** What makes texts of the records of a decided format; {@code field} matters to plain records alone. */
+    /**
+     * Returns the record parser of this format, which must not be {@link #AUTO}. Only {@link #JSONL} and
+     * {@link #RECORDS} use {@code field}.
+     */
     public RawParser parser(ReadingRules rules, TextField field) {
         return switch (this) {
             case BAIKE -> json(new BaikeReader(), rules);
@@ -103,12 +106,12 @@ public enum RawFormat {
         };
     }
 
-    /** Whether records are texts and no JSON. */
+    /** Whether records are plain text rather than JSON. */
     public boolean isPlainText() {
         return this == TXT || this == TXT_LINES || this == DOCUMENT || this == PAGE || this == OFFICE || this == WARC;
     }
 
-    /** The columns of a table that make a record of the format; a table that lacks one has records without that key. */
+    /** The table columns that this format reads. If a table lacks a column, its records lack that key. */
     public List<String> columns(TextField field) {
         return switch (this) {
             case BAIKE -> List.of("title", "summary", "sections");

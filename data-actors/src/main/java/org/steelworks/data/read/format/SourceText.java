@@ -5,7 +5,7 @@ import com.ibm.icu.text.Normalizer2;
 import com.ibm.icu.text.UnicodeSet;
 import org.steelworks.data.read.record.RawRecord;
 
-/** The rules common to the original's data sets: normalisation of fields, the one quality rule, the chat template. */
+/** Steps that all Steel-LLM data sets share: field normalization, the minimum length filter and the chat template. */
 public final class SourceText {
     /** Shortest text kept, in code points. */
     static final int SHORTEST = 20;
@@ -14,13 +14,13 @@ public final class SourceText {
     static final String SYSTEM_TURN = "<|im_start|>system\nYou are a helpful assistant.<|im_end|>\n";
     static final String TURN_END = "<|im_end|>\n";
 
-    /** The original ran on Unicode 14; later characters stay as they are. */
+    /** Steel-LLM used Unicode 14, so newer characters are not normalized. */
     private static final Normalizer2 NFKC =
             new FilteredNormalizer2(Normalizer2.getNFKCInstance(), new UnicodeSet("[:age=14.0:]").freeze());
 
     private SourceText() {}
 
-    /** NFKC, then carriage returns are deleted. */
+    /** Applies NFKC and removes carriage returns. */
     static String clean(String field) {
         String normalized = isAscii(field) ? field : NFKC.normalize(field);
         return normalized.indexOf('\r') < 0 ? normalized : normalized.replace("\r", "");

@@ -8,7 +8,7 @@ import org.steelworks.data.read.record.RawReader;
 import org.steelworks.data.read.record.RawRecord;
 import org.steelworks.data.read.record.ReadingRules;
 
-/** Source code in {@code content}, which stays as it is; only a negative number of stars leaves a file out. */
+/** Reads source code from {@code content}, unchanged. The only filter skips files with a negative star count. */
 public final class StarcoderReader implements RawReader {
     public static final String NEGATIVE_STARS = "fewer than 0 stars";
 
@@ -29,7 +29,7 @@ public final class StarcoderReader implements RawReader {
             }
         }
         JsonNode content = Fields.required(record, "content");
-        // The original cuts the fraction off, so that a number above -1 is not negative, and takes infinity for none.
+        // Steel-LLM truncates the count, so values above -1 are not negative. It treats infinity as no stars.
         double stars = record.path("max_stars_count").asDouble();
         if (stars <= -1 && !Double.isInfinite(stars)) {
             return new RawRecord.Skipped(NEGATIVE_STARS);

@@ -7,7 +7,9 @@ import org.steelworks.data.read.record.MalformedRecord;
 import org.steelworks.data.read.record.RawReader;
 import org.steelworks.data.read.record.RawRecord;
 
-/** Pages in {@code content} and exam questions in {@code q_main} with its options and answer, by packing's rule. */
+/**
+ * Reads WanJuan pages ({@code content}) and exam questions ({@code q_main}) with the same {@link FieldRule} as packing.
+ */
 final class WanjuanReader implements RawReader {
     @Override
     public RawRecord read(JsonNode record) throws MalformedRecord {

@@ -7,7 +7,7 @@ import org.steelworks.data.read.record.MalformedRecord;
 import org.steelworks.data.read.record.RawReader;
 import org.steelworks.data.read.record.RawRecord;
 
-/** Articles in {@code completion}. */
+/** Reads Wikipedia articles from the {@code completion} field. */
 final class WikiReader implements RawReader {
     @Override
     public RawRecord read(JsonNode record) throws MalformedRecord {

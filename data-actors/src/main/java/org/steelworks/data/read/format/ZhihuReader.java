@@ -12,14 +12,14 @@ import org.steelworks.data.read.record.RecordParser;
 import org.steelworks.text.PythonInteger;
 
 /**
- * Questions and answers with votes. An answer counts as voted for when {@code upvotes}, in the JSON of {@code METADATA}, is
- * an integer once "赞同 " is taken away; "赞同 1.2 万" is none, so the most voted answers are left out as they are by the
- * original.
+ * Reads Zhihu questions and answers, filtered by votes. The vote count is {@code upvotes} in the JSON of
+ * {@code METADATA}, and must be an integer after "赞同 " is removed. "赞同 1.2 万" is not an integer, so the most popular
+ * answers are dropped, as in Steel-LLM.
  */
 public final class ZhihuReader implements RawReader {
     public static final String TOO_FEW_VOTES = "fewer than 100 votes";
 
-    /** All four must be there, though the source is not read. */
+    /** All four columns are required, although SOURCE is unused. */
     static final List<String> COLUMNS = List.of("INSTRUCTION", "RESPONSE", "SOURCE", "METADATA");
 
     private static final String VOTED = "赞同 ";

@@ -25,7 +25,7 @@ import org.steelworks.data.read.record.Split;
 record DatasetCard(List<JsonNode> configs) {
     static final String NAME = "README.md";
 
-    /** The YAML parser's own limit. */
+    /** The YAML parser's size limit. */
     private static final int LONGEST = 3 << 20;
 
     private static final Pattern HEADER = Pattern.compile("(?s)\\A\uFEFF?\\s*+---[ \\t]*+\\r?\\n(.*?\\n)---");
@@ -53,7 +53,7 @@ record DatasetCard(List<JsonNode> configs) {
         return new DatasetCard(defaults.isEmpty() ? all : defaults);
     }
 
-    /** The split names of those paths that the configs list. Patterns only select among the given paths. */
+    /** Maps each given path that the configs list to its split name. Patterns only select among the given paths. */
     Map<String, String> splits(List<String> paths) {
         Map<String, String> splits = new LinkedHashMap<>();
         for (JsonNode config : configs) {

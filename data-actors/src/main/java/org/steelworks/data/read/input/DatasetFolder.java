@@ -33,12 +33,12 @@ public final class DatasetFolder {
     private static final int LONGEST_METADATA = 16 << 20;
 
     private final Map<Path, Split> splits = new LinkedHashMap<>();
-    /** Why each other file is not data. */
+    /** The excluded files, each with its reason. */
     private final Map<Path, String> excluded = new LinkedHashMap<>();
 
     private final PassedOver passedOver;
     private Split named = Split.OTHER;
-    /** Whether more than keywords says that the folder is a data set. */
+    /** Whether metadata or shard names identify the folder as a data set, rather than keywords alone. */
     private boolean declared;
 
     private DatasetFolder(PassedOver passedOver) {
@@ -48,7 +48,7 @@ public final class DatasetFolder {
     /**
      * Lists the files with rows in a folder, sorted by path.
      *
-     * @param passedOver is told of the other files, and later of the splits that are not used
+     * @param passedOver collects the other files, and later the files of unused splits
      */
     public static DatasetFolder of(Path root, PassedOver passedOver) throws IOException {
         DatasetFolder folder = new DatasetFolder(passedOver);

@@ -14,11 +14,10 @@ import java.util.Locale;
 import java.util.Set;
 import java.util.regex.Pattern;
 
-/** The files of a folder and of all below it. */
+/** Lists the input files of a folder recursively. */
 public final class FolderFiles {
-    /** What file managers and archives leave behind. */
+    /** Metadata files that file managers and archivers create. */
     private static final Set<String> NOBODYS = Set.of(".ds_store", "thumbs.db", "desktop.ini", "__macosx");
-    /** Archives of files. */
     private static final Pattern ARCHIVE = Pattern.compile("(?i)\\.(zip|7z|rar|tar|tgz|tar\\.[a-z0-9]+)\\z");
 
     private static final Pattern OTHER_WORKBOOK = Pattern.compile("(?i)\\.(xls|xlsb|ods|numbers)\\z");
@@ -26,17 +25,17 @@ public final class FolderFiles {
     private FolderFiles() {}
 
     /**
-     * Those whose names the rule takes, sorted by name.
+     * Returns the files that match the name rule, sorted by path.
      *
-     * @param root a folder, or a file, which is taken whatever its name
-     * @param passedOver hears the others
-     * @throws NoSuchFileException when there is no root
+     * @param root a folder, or a single file, which is accepted regardless of its name
+     * @param passedOver collects the skipped files
+     * @throws NoSuchFileException if the root does not exist
      */
     public static List<Path> of(Path root, NameRule names, PassedOver passedOver) throws IOException {
         return of(root, Integer.MAX_VALUE, names, passedOver);
     }
 
-    /** The same down to a depth, which is 1 for the folder's own files. */
+    /** Lists the matching files down to {@code depth}. Depth 1 covers only the folder's direct children. */
     static List<Path> of(Path root, int depth, NameRule names, PassedOver passedOver) throws IOException {
         if (!Files.exists(root)) {
             throw new NoSuchFileException(root.toString());
@@ -45,7 +44,7 @@ public final class FolderFiles {
             return List.of(root);
         }
         List<Path> found = new ArrayList<>();
-        // a link that was named itself is followed
+        // Follow the root if it is a symbolic link.
         Path start = Files.isSymbolicLink(root) ? root.toRealPath() : root;
         Files.walkFileTree(start, Set.of(), depth, new SimpleFileVisitor<>() {
             @Override

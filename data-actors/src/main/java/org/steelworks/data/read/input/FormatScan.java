@@ -25,20 +25,21 @@ import org.steelworks.text.encoding.EncodingRule;
 import org.steelworks.text.encoding.EncodingSample;
 
 /**
- * Decides on encoding and format of a file by what is in it. One record at a time is in memory.
+ * Detects a file's encoding and format from its content. Only one record is in memory at a time.
  *
- * @param source its name, which decides on the compression
- * @param texts how text files are read
- * @param longest longest record looked at, in bytes: one that is read can be known
+ * @param source the file name, whose extension selects the compression
+ * @param texts the options for text files
+ * @param longest the maximum record size in bytes. It matches the reader's limit, so that any readable record can be
+ *     detected
  */
 public record FormatScan(String source, Path path, TextField field, TextFiles texts, int longest) {
     private static final String NAME_IT = "name the encoding with --encoding";
     private static final String CHOOSE_IT = "say which with --encoding, or save it as UTF-8";
 
-    /** How a file is read. */
+    /** The detection result. */
     public record Found(RawFormat format, Container container, Encoding encoding) {}
 
-    /** The file is set aside; the message says why. */
+    /** Thrown if the file must be skipped. The message gives the reason. */
     public static final class NotRead extends Exception {
         private static final long serialVersionUID = 1L;
 
@@ -47,10 +48,10 @@ public record FormatScan(String source, Path path, TextField field, TextFiles te
         }
     }
 
-    /** What the first records say. */
+    /** The result of probing the first records. */
     private record First(Optional<RawFormat> format, int readable, int unreadable) {}
 
-    /** How a file is read that has JSON objects or rows, whatever they hold. */
+    /** Detects the container and encoding of a file of JSON objects or rows, without inspecting their fields. */
     public Found ofObjects() throws IOException, NotRead {
         Container first = Container.of(source, path, RawFormat.AUTO, Encoding.UTF_8, ReadingRules.CORRECTED);
         Encoding encoding = first.isBinaryTable() || first == Container.ARCHIVE
@@ -88,7 +89,7 @@ public record FormatScan(String source, Path path, TextField field, TextFiles te
                 encoding);
     }
 
-    /** How a web page is read, which may declare its encoding. */
+    /** Detects the encoding of a web page, which may declare it. */
     public Found ofPage() throws IOException, NotRead {
         if (texts.encoding() != null) {
             return new Found(RawFormat.PAGE, Container.HTML, texts.encoding());
@@ -100,10 +101,10 @@ public record FormatScan(String source, Path path, TextField field, TextFiles te
     }
 
     /**
-     * The encoding that the content shows.
+     * Returns the configured encoding, or detects it from the content.
      *
-     * @param unknown what to do where it shows none
-     * @param uncertain what to do where several are likely
+     * @param unknown the hint for the user if no encoding fits
+     * @param uncertain the hint for the user if several are likely
      */
     private Encoding encoding(String unknown, String uncertain) throws IOException, NotRead {
         if (texts.encoding() != null) {
@@ -160,7 +161,7 @@ public record FormatScan(String source, Path path, TextField field, TextFiles te
         throw unknown("none of the first " + first.readable() + " records is a JSON object with ");
     }
 
-    /** What is skipped at the start of a CSV file or a workbook, such as title rows and other sheets. */
+    /** Describes the skipped content at the start of a CSV file or workbook, such as title rows and other sheets. */
     public List<String> notes(Found found) throws IOException {
         if (found.container() != Container.CSV && found.container() != Container.WORKBOOK) {
             return List.of();
@@ -174,7 +175,10 @@ public record FormatScan(String source, Path path, TextField field, TextFiles te
         }
     }
 
-    /** A text file that quotes a record stays a text. Most lines of a file of records are objects. */
+    /**
+     * Distinguishes prose from records in a text file. Prose may quote a record, so most lines must be JSON objects
+     * (all lines, in markup files).
+     */
     private RawFormat ofText(Container container, Encoding encoding) throws IOException {
         Reading reading = Reading.whole(longest, ReadingRules.CORRECTED).in(encoding);
         boolean markup = !named("txt|text|log");
@@ -209,7 +213,7 @@ public record FormatScan(String source, Path path, TextField field, TextFiles te
                 .find();
     }
 
-    /** Nothing can be read: reading the file says so again, and the other files are read. */
+    /** A placeholder format for an unreadable file. Reading it reports the error without stopping the other files. */
     private static RawFormat unreadable() {
         return RawFormat.JSONL;
     }
@@ -218,7 +222,10 @@ public record FormatScan(String source, Path path, TextField field, TextFiles te
         return new NotRead(looked + FormatDetection.LOOKED_FOR + "; name the format or the text field");
     }
 
-    /** Records that cannot be read, such as too long ones, are passed over, as many as are looked at. */
+    /**
+     * Probes the first records. Unreadable records, such as oversized ones, are skipped and counted against a separate
+     * limit.
+     */
     private First first(Container container, Encoding encoding) throws IOException {
         Reading reading = Reading.whole(longest, ReadingRules.CORRECTED).in(encoding);
         List<String> columns =

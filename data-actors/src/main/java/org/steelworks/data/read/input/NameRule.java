@@ -8,12 +8,13 @@ import org.steelworks.data.read.format.RawFormat;
 import org.steelworks.data.read.record.ReadingRules;
 
 /**
- * Which files of a folder belong to an input set, by their names. A file that is named itself always does.
+ * Selects a folder's input files by name. A file that the user names directly is always read.
  *
- * @param parts of which a name has one at its end, or, where {@code anywhere}, at any place as the original has it
+ * @param parts the accepted suffixes
+ * @param anywhere whether a suffix may also occur in the middle of a name, as in Steel-LLM
  */
 public record NameRule(List<String> parts, boolean anywhere) {
-    /** Takes every name. */
+    /** Accepts every name. */
     public static final NameRule ANY = new NameRule(List.of(""), false);
 
     private static final List<String> PACKED = List.of("", ".gz", ".zst", ".bz2", ".xz", ".zip");
@@ -53,7 +54,7 @@ public record NameRule(List<String> parts, boolean anywhere) {
         return parts.stream().anyMatch(part -> anywhere ? name.contains(part) : small.endsWith(part));
     }
 
-    /** The rule as the end of a sentence about names. */
+    /** Describes the rule as a verb phrase that completes "its name does not". */
     public String described() {
         if (anywhere) {
             return "contain " + String.join(", ", parts);

@@ -8,12 +8,9 @@ import java.util.Map;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/**
- * Files that are not read, and why: told once for each cause, with a count and an example, however many there are. Not
- * thread-safe.
- */
+/** Collects skipped files, and summarizes each reason once with a count and an example. Not thread-safe. */
 public final class PassedOver {
-    /** A cause whose numbers differ is the same. */
+    /** Reasons that differ only in numbers are grouped together. */
     private static final Pattern NUMBERS = Pattern.compile("[0-9]+");
 
     private static final Pattern PARTICULARS = Pattern.compile("[0-9]+|\"[^\"]*\"");
@@ -23,7 +20,7 @@ public final class PassedOver {
     private final Map<String, Cause> causes = new LinkedHashMap<>();
     private final Map<String, Cause> parts = new LinkedHashMap<>();
 
-    /** @param why the end of a sentence: {@code it is empty} */
+    /** @param why the reason as a clause, such as {@code it is empty} */
     public void add(Path file, String why) {
         causes.computeIfAbsent(NUMBERS.matcher(why).replaceAll("0"), kind -> new Cause(why, new ArrayList<>()))
                 .files()
@@ -37,7 +34,7 @@ public final class PassedOver {
                 .add(file);
     }
 
-    /** One sentence for each cause, the commonest first. */
+    /** Returns one message per reason, most frequent first. */
     public List<String> told() {
         Stream<String> whole = causes.values().stream()
                 .sorted((one, other) ->

@@ -6,18 +6,18 @@ import java.util.List;
 import java.util.Map;
 import org.steelworks.text.encoding.Encoding;
 
-/** Files whose encoding was recognised and is not UTF-8: told once for each encoding. Not thread-safe. */
+/** Collects the files whose detected encoding is not UTF-8, and summarizes each encoding once. Not thread-safe. */
 public final class ReadAs {
     private final Map<Encoding, List<String>> files = new EnumMap<>(Encoding.class);
 
-    /** Takes a file that nobody named an encoding for. */
+    /** Records a file whose encoding was detected rather than configured. */
     public void add(String file, Encoding encoding) {
         if (encoding != Encoding.UTF_8) {
             files.computeIfAbsent(encoding, none -> new ArrayList<>()).add(file);
         }
     }
 
-    /** A sentence for each encoding. */
+    /** Returns one message per encoding. */
     public List<String> told() {
         return files.entrySet().stream()
                 .map(one -> told(one.getValue(), one.getKey().key()))

@@ -32,7 +32,7 @@ import org.steelworks.text.encoding.Encoding;
 public final class RowFile {
     private static final int LONGEST_ROW = 16 << 20;
     private static final String LFS_POINTER = "version https://git-lfs";
-    /** After a byte order mark and white space, in any encoding. */
+    /** Matches the start of JSON after a byte order mark and whitespace, in any encoding. */
     private static final Pattern JSON_START = Pattern.compile("[^!-~]*+([{\\[]|$)");
 
     /** Receives each row. */
@@ -44,7 +44,7 @@ public final class RowFile {
     private final TableLayout layout;
     private final Container container;
     private final Encoding encoding;
-    /** Of the latest reading; null before the first. */
+    /** The source of the latest read, or null before the first. */
     private RecordSource source;
 
     private RowFile(Path path, TableLayout layout, Container container, Encoding encoding) {
@@ -105,7 +105,7 @@ public final class RowFile {
         forFirst(Long.MAX_VALUE, rows);
     }
 
-    /** The same for at most {@code limit} rows. Returns how many there were. */
+    /** Reads at most {@code limit} rows, and returns the number read. */
     public long forFirst(long limit, Rows rows) throws IOException {
         long count = 0;
         Reading reading = Reading.whole(LONGEST_ROW, ReadingRules.CORRECTED).in(encoding);
@@ -127,7 +127,7 @@ public final class RowFile {
         return count;
     }
 
-    /** The file and a row of it that was read, for messages. Row 0 is the file as a whole. */
+    /** Formats the location of a row that has been read, for messages. Row 0 is the whole file. */
     public String place(long row) {
         String unit =
                 switch (container) {
@@ -140,7 +140,7 @@ public final class RowFile {
         return row == 0 ? path.toString() : path + ", " + own.orElse(unit + " " + row);
     }
 
-    /** What was skipped in the latest reading, and the encoding if it is not UTF-8. */
+    /** Describes the content that the latest read skipped, and the encoding if it is not UTF-8. */
     public List<String> notes() {
         List<String> notes = new ArrayList<>(source == null ? List.of() : source.notes());
         if (encoding != Encoding.UTF_8) {

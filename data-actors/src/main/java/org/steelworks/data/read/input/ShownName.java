@@ -2,7 +2,7 @@ package org.steelworks.data.read.input;
 
 import java.util.regex.Pattern;
 
-/** File names in messages: a line end or another control character in a name is shown as its code. */
+/** Formats file names for messages. Line breaks and other control characters are escaped. */
 public final class ShownName {
     private static final Pattern CONTROL = Pattern.compile("\\p{Cc}");
 

@@ -28,7 +28,10 @@ final class SplitRule {
         return splits;
     }
 
-    /** The split of a path with forward slashes: that of the innermost folder with a keyword, or else the file's. */
+    /**
+     * Returns the split of a slash-separated path, from the innermost folder name with a keyword, or else from the file
+     * name.
+     */
     static Split byKeyword(String path) {
         String[] names = path.split("/", -1);
         String file = names[names.length - 1];

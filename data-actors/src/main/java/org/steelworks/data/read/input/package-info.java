@@ -1,2 +1,2 @@
-/** Which files of a folder are text, and how each is read. */
+/** Finds the input files of a folder, and detects their splits, formats and encodings. */
 package org.steelworks.data.read.input;

@@ -16,7 +16,7 @@ import org.steelworks.data.read.page.PlainLayout;
 import org.steelworks.data.read.record.DamagedInput;
 import org.steelworks.text.encoding.Encoding;
 
-/** The chapters that the spine of an EPUB lists, in its order. They are parsed as HTML, which knows all entities. */
+/** Extracts the chapters of an EPUB in spine order. They are parsed as HTML, so that all named entities are defined. */
 final class EpubText {
     static final String CONTAINER = "META-INF/container.xml";
 

@@ -9,8 +9,8 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Decides whether a hyphen at the end of a line divides a word or belongs to a compound. The document's own spelling
- * decides. For a word that it has nowhere else, common parts of English compounds do.
+ * Decides whether a hyphen at the end of a line splits a word or belongs to a compound. It follows the word's spelling
+ * elsewhere in the document. If the word occurs nowhere else, it uses common parts of English compounds.
  */
 final class HyphenRule {
     private static final Pattern WORD = Pattern.compile("[\\p{L}\\p{M}\\p{N}]++(?:-[\\p{L}\\p{M}\\p{N}]++)*+");
@@ -53,7 +53,7 @@ final class HyphenRule {
                 && Character.isLetterOrDigit(line.charAt(last - 1));
     }
 
-    /** What replaces the hyphen and the line break: nothing, a hyphen, or a hyphen and a space. */
+    /** Returns the replacement for the hyphen and line break: nothing, a hyphen, or a hyphen and a space. */
     String joint(String line, String next) {
         int from = line.length() - 1;
         while (from > 0 && (Character.isLetterOrDigit(line.charAt(from - 1)) || line.charAt(from - 1) == '-')) {

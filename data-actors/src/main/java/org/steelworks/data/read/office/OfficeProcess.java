@@ -14,13 +14,13 @@ import java.nio.file.Path;
 import org.steelworks.data.read.record.DamagedInput;
 
 /**
- * The process that reads documents: takes a path after the other from its standard input and answers each with its text, or
- * with the reason why there is none. Ends with its input.
+ * The child process that extracts text from documents. It reads paths from standard input, and replies to each with the
+ * text or an error message. It exits when its input closes.
  */
 public final class OfficeProcess {
     static final byte TEXT = 0;
     static final byte REASON = 1;
-    /** Comes before the answer, once for each page that was read. */
+    /** Sent before the reply, once for each page read. */
     static final byte PROGRESS = 2;
 
     private OfficeProcess() {}
@@ -29,7 +29,7 @@ public final class OfficeProcess {
         DataInputStream asked = new DataInputStream(System.in);
         DataOutputStream answers =
                 new DataOutputStream(new BufferedOutputStream(new FileOutputStream(FileDescriptor.out)));
-        // Libraries that print must not get between the answers.
+        // Keep library output from corrupting the replies.
         System.setOut(System.err);
         while (true) {
             Path file;

@@ -17,14 +17,14 @@ import java.util.concurrent.TimeUnit;
 import org.steelworks.core.io.ChildProcess;
 
 /**
- * Reads documents in another process, so that one which takes all memory or never ends costs itself. The process is started when
- * it is needed, and again after such a document. Safe for any thread; one document is read at a time.
+ * Reads documents in a child process, so that a document that exhausts memory or hangs does not affect the others. The
+ * process starts on demand, and restarts after such a failure. Thread-safe, but reads one document at a time.
  */
 public final class OfficeReader {
     private static final int MEMORY_MB = 768;
     private static final long LONGEST_SECONDS = 120;
     private static final long ENDING_SECONDS = 5;
-    /** The exit code that ExitOnOutOfMemoryError has. */
+    /** The exit code of -XX:+ExitOnOutOfMemoryError. */
     private static final int OUT_OF_MEMORY = 3;
 
     private static final OfficeReader SHARED = new OfficeReader(LONGEST_SECONDS);
@@ -43,7 +43,7 @@ public final class OfficeReader {
         this.longestSeconds = longestSeconds;
     }
 
-    /** The document has no text to read; the message is the end of a sentence about it. */
+    /** Thrown if no text can be extracted. The message is a clause about the document. */
     public static final class NoText extends Exception {
         private static final long serialVersionUID = 1L;
 
@@ -52,15 +52,15 @@ public final class OfficeReader {
         }
     }
 
-    /** The one of this process. */
+    /** The process-wide instance. */
     public static OfficeReader shared() {
         return SHARED;
     }
 
     /**
-     * The text of a document. Gives up after two minutes without progress.
+     * Extracts the text of a document. Gives up after two minutes without progress.
      *
-     * @throws IOException where no process can be started
+     * @throws IOException if the child process cannot be started
      */
     public synchronized OfficeText read(Path file) throws IOException, NoText {
         if (process == null || !process.isAlive()) {

@@ -11,12 +11,12 @@ import java.util.Locale;
 import org.steelworks.data.read.record.DamagedInput;
 
 /**
- * What a reader of a document sees of its text, with a blank line between paragraphs.
+ * The visible text of a document, with a blank line between paragraphs.
  *
- * @param losses a sentence for each page or chapter that could not be read
+ * @param losses a message for each page or chapter that could not be read
  */
 public record OfficeText(String text, List<String> losses) {
-    /** Characters of a document. */
+    /** The maximum number of characters in a document. */
     static final int LONGEST = 64 << 20;
 
     static final String DAMAGED = "it is damaged, or not what its name says; download or export it again";
@@ -30,9 +30,10 @@ public record OfficeText(String text, List<String> losses) {
     }
 
     /**
-     * The content decides on the format, because documents often have the extension of a related one.
+     * Extracts the text. The format is detected from the content, because documents often have the extension of a
+     * related format.
      *
-     * @param progress runs after each page of a PDF. The other formats have limits on their size instead
+     * @param progress runs after each page of a PDF. The other formats have size limits instead
      */
     static OfficeText of(Path file, Runnable progress) throws IOException {
         String start;

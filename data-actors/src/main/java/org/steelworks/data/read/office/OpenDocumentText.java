@@ -20,7 +20,7 @@ final class OpenDocumentText implements XmlEvents {
     private static final Set<String> LEFT_OUT =
             Set.of("annotation", "tracked-changes", "note-citation", "ruby-text", "desc", "binary-data");
 
-    /** The body, and above it the notes and text boxes that are open. */
+    /** A stack with the body at the bottom, and the open notes and text boxes above it. */
     private final Deque<Paragraphs> texts = new ArrayDeque<>(List.of(new Paragraphs()));
 
     private final Deque<Character> scripts = new ArrayDeque<>(List.of(Paragraphs.BASELINE));

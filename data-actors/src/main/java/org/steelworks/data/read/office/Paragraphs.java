@@ -5,7 +5,7 @@ import org.steelworks.data.read.record.DamagedInput;
 
 /** The paragraphs and tables of a document as plain text. Not thread-safe. */
 final class Paragraphs {
-    /** The mark of text that is neither raised nor lowered. */
+    /** The mark of text that is neither superscript nor subscript. */
     static final char BASELINE = ' ';
 
     private final PlainLayout text = new PlainLayout();
@@ -22,7 +22,7 @@ final class Paragraphs {
         text.verbatim(cells > 0 ? words.replace('\n', ' ').replace('\t', ' ') : words);
     }
 
-    /** The same, but refuses a document that becomes too long. */
+    /** Like {@link #append}, but throws if the document becomes too long. */
     void add(String words, char mark) throws DamagedInput {
         append(words, mark);
         if (text.length() + floating.length() > OfficeText.LONGEST) {
@@ -66,7 +66,10 @@ final class Paragraphs {
         return text.toString();
     }
 
-    /** Word splits a superscript into several runs at will. */
+    /**
+     * Switches between baseline, superscript and subscript. Adjacent runs with the same mark are merged, because Word
+     * splits them arbitrarily.
+     */
     private void position(char mark) {
         if (mark != script) {
             if (script != BASELINE) {

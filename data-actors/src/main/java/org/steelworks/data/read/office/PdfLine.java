@@ -7,10 +7,10 @@ import java.util.TreeMap;
 /**
  * A printed line. Lengths are in points.
  *
- * @param text with a tab for each wide gap
- * @param y of the baseline, from the top of the page
- * @param size of the font of most characters
- * @param monospaced whether the line is set in a typewriter font
+ * @param text the text, with a tab for each wide gap
+ * @param y the baseline's distance from the top of the page
+ * @param size the font size of most characters
+ * @param monospaced whether the line uses a monospaced font
  */
 record PdfLine(String text, float left, float right, float y, float size, boolean monospaced) {
     private static final float USUAL_SPACING = 1.2f;

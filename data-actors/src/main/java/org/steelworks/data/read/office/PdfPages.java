@@ -222,7 +222,10 @@ final class PdfPages extends PDFTextStripper {
         return glyph.getXDirAdj() + glyph.getWidthDirAdj();
     }
 
-    /** In tenths of a point, so that equal sizes compare equal. Bitmap fonts often declare no usable size. */
+    /**
+     * The font size, rounded to a tenth of a point so that equal sizes compare equal. Bitmap fonts often declare no
+     * usable size.
+     */
     private static float size(TextPosition glyph) {
         float declared = Math.abs(glyph.getYScale());
         return declared < 2 ? 10 : Math.round(declared * 10) / 10f;

@@ -15,7 +15,7 @@ final class PdfText {
             "[•◦▪●■‣・\uF0B7]|[-–*]\\s|\\(?\\d{1,2}[.)]\\s|\\(?[a-z]\\)\\s|\\[\\d+]\\s|\\^\\d|[一二三四五六七八九十\\d]+、");
     private static final Pattern CODE = Pattern.compile("[{}=<>#$]|;$");
 
-    /** Lines above and below that show the right margin. */
+    /** The number of lines above and below that are used to estimate the right margin. */
     private static final int NEIGHBOURS = 4;
 
     private enum Break {
@@ -28,7 +28,7 @@ final class PdfText {
      * A line in its column.
      *
      * @param margin the column's right edge
-     * @param indent of code, in characters
+     * @param indent the indentation of a code line, in characters
      */
     private record Placed(PdfLine line, int page, float margin, int indent) {}
 

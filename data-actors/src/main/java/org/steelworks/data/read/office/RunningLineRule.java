@@ -78,7 +78,7 @@ final class RunningLineRule {
             edges.add(edge(page, false));
         }
         edges.forEach(edge -> edge.forEach(row -> row.keys().forEach(key -> count(key, row))));
-        // A header that names the current section repeats nothing, but stands where the others do.
+        // A header that names the current section does not repeat, but is at the same height as the other headers.
         edges.forEach(edge -> edge.stream().limit(1).filter(this::isRunning).forEach(row -> count("running", row)));
         Set<PdfLine> running = Collections.newSetFromMap(new IdentityHashMap<>());
         for (List<Row> edge : edges) {
@@ -173,7 +173,10 @@ final class RunningLineRule {
         return edge;
     }
 
-    /** The text itself (=), the text with a number relative to the page (#), and such a number at either end alone (+). */
+    /**
+     * The keys for matching rows across pages: the exact text (prefix =), the text with a number made relative to the
+     * page index (#), and such a number alone if it starts or ends the text (+).
+     */
     private static Set<String> keys(String text, int page) {
         Set<String> keys = new TreeSet<>(Set.of("=" + text));
         for (MatchResult number : NUMBER.matcher(text).results().limit(10).toList()) {

@@ -24,7 +24,7 @@ final class WordText implements XmlEvents {
             Set.of("del", "moveFrom", "rt", "Fallback", "tabs", "pPrChange", "rPrChange", "sectPr");
     private static final Set<String> OFF = Set.of("0", "false", "off");
 
-    /** What stands before and after the parts of an equation. */
+    /** The prefix and suffix to write for each equation element. */
     private static final Map<String, List<String>> EQUATION = Map.of(
             "num", List.of("(", ")/"),
             "den", List.of("(", ")"),
@@ -32,7 +32,7 @@ final class WordText implements XmlEvents {
             "rad", List.of("√(", ")"));
 
     private final WordNumbering numbering;
-    /** The body, and above it the text boxes that are open. */
+    /** A stack with the body at the bottom, and the open text boxes above it. */
     private final Deque<Paragraphs> texts = new ArrayDeque<>(List.of(new Paragraphs()));
     /** A note whose reference was deleted stays in the file. */
     private final Set<String> referenced = new HashSet<>();

@@ -28,10 +28,10 @@ import org.steelworks.data.read.record.DamagedInput;
 
 /** The files inside of an EPUB, Word or OpenDocument file. Only those that are read count toward the limit. */
 final class ZipParts implements Closeable {
-    /** Of all parts together. A novel has 1 MiB of text and 10 MiB of Word's XML. */
+    /** The size limit for all parts together. A novel has 1 MiB of text and 10 MiB of Word XML. */
     private static final int MOST_MIB = 256;
 
-    /** Of a part that is parsed into a tree, which takes ten times its size in memory. */
+    /** The size limit for a part that is parsed into a tree, which takes ten times its size in memory. */
     private static final int MOST_TREE_MIB = 32;
 
     /** Handles the events of an XML part. */

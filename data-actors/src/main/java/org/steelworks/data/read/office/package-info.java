@@ -1,2 +1,2 @@
-/** The text of Word, OpenDocument, RTF, EPUB and PDF files, read in a process of its own. */
+/** Extracts the text of Word, OpenDocument, RTF, EPUB and PDF files in a child process. */
 package org.steelworks.data.read.office;

@@ -9,8 +9,8 @@ import org.jsoup.nodes.Element;
 import org.steelworks.data.read.page.Measures.Measure;
 
 /**
- * Recognizes what a site puts around its content: menus, banners, sidebars and footers. A name alone is weak evidence,
- * because a restaurant has a menu and a recipe has cookies, so most names also need a matching content.
+ * Detects web page boilerplate: menus, banners, sidebars and footers. A class name or ID alone is weak evidence,
+ * because a restaurant has a menu and a recipe has cookies, so most names also need matching content.
  */
 final class BoilerplateRule {
     private static final Set<String> ROLES = words("banner contentinfo dialog alertdialog search menu menubar toolbar");
@@ -50,12 +50,12 @@ final class BoilerplateRule {
     private static final int NOTICE_BLOCKS = 8;
 
     /**
-     * Where an element stands.
+     * An element's position in the page.
      *
-     * @param inArticle whether it is inside of {@code main} or {@code article}
-     * @param inSection whether it is inside of one of those, a section, a quotation or a figure
-     * @param before prose characters of the page before the element
-     * @param page the measure of the whole page
+     * @param inArticle whether it is inside {@code main} or {@code article}
+     * @param inSection whether it is inside one of those, a section, a quotation or a figure
+     * @param before the number of prose characters before the element
+     * @param page the counts for the whole page
      */
     record Place(boolean inArticle, boolean inSection, int before, Measure page) {}
 
@@ -193,7 +193,9 @@ final class BoilerplateRule {
                         && first.ownText().replace(' ', '-').equalsIgnoreCase(element.id()));
     }
 
-    /** Menus, cookie notices and copyright lines without a telling name, at the beginning or the end of a page. */
+    /**
+     * Detects menus, cookie notices and copyright lines that lack a descriptive name, at the start or end of a page.
+     */
     private static boolean isUnnamed(Element element, Measure measure, Place place) {
         int after = place.page().prose() - place.before() - measure.prose();
         if (measure.text() == 0 || element.nameIs("span") || place.before() + after == 0) {

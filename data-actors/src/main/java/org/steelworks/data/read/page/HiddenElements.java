@@ -15,7 +15,10 @@ final class HiddenElements implements Predicate<Element> {
             "script style noscript template svg head title iframe noframes noembed object video audio canvas select datalist textarea rt rp rtc"
                     .split(" "));
 
-    /** Text for screen readers, the usual classes for hiding, and what generators add to headings and code. */
+    /**
+     * CSS classes of screen-reader text, hidden elements, and decorations that site generators add to headings and
+     * code.
+     */
     private static final Set<String> CLASSES = Set.of(
             "sr-only visually-hidden visuallyhidden screen-reader-text hidden d-none is-hidden headerlink hash-link mw-editsection mw-cite-backlink footnote-back footnote-backref viewcode-link pagenum"
                     .split(" "));

@@ -14,14 +14,14 @@ import org.jsoup.nodes.TextNode;
 import org.steelworks.data.read.page.BoilerplateRule.Place;
 
 /**
- * The part of a page that is its own content.
+ * The main content of a page, without boilerplate.
  *
  * @param roots the elements to write, in order
- * @param skipped the elements inside of them to leave out
+ * @param skipped the descendants to omit
  * @param hasOwnTitle whether the page marks its main content and has a title there
  */
 record MainContent(List<Element> roots, Predicate<Element> skipped, boolean hasOwnTitle) {
-    /** A {@code main} element with less than this part of the prose does not hold the content. */
+    /** A {@code main} element is ignored if the page's prose is more than this many times as long as its text. */
     private static final int SMALLEST_MAIN_PART = 10;
 
     /** Boilerplate is never nested as deep as this, and looking for it there could take quadratic time. */

@@ -13,16 +13,16 @@ import org.jsoup.nodes.TextNode;
 import org.jsoup.select.NodeFilter;
 import org.jsoup.select.NodeTraversor;
 
-/** What each visible element of a page contains, counted in one traversal. */
+/** Content statistics for each visible element of a page, computed in one traversal. */
 final class Measures {
     private static final Set<String> STRUCTURE =
             Set.of("p", "div", "ul", "ol", "dl", "table", "pre", "blockquote", "h1", "h2", "h3", "h4", "h5", "h6");
 
     /**
-     * The content of an element, including the element itself.
+     * The counts for an element and its descendants.
      *
-     * @param text characters other than white space
-     * @param linked those of them that are in links
+     * @param text non-whitespace characters
+     * @param linked non-whitespace characters inside links
      * @param blocks paragraphs, lists, tables and headings
      * @param titles {@code h1} elements that are not just a link
      * @param landmarks {@code main}, {@code article} and {@code pre} elements

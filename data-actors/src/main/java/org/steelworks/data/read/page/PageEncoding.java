@@ -59,9 +59,9 @@ public final class PageEncoding {
     private PageEncoding() {}
 
     /**
-     * Decides on the encoding. The content decides if no declaration fits.
+     * Determines the encoding. It is detected from the content if no declaration fits.
      *
-     * @param contentType the HTTP header, or an empty text
+     * @param contentType the HTTP Content-Type header, or an empty string
      */
     public static EncodingRule.Decision decide(byte[] page, String contentType) {
         String latin = new String(page, StandardCharsets.ISO_8859_1);
@@ -97,7 +97,7 @@ public final class PageEncoding {
         return detected;
     }
 
-    /** The same for a page that has to be read in any case. */
+    /** Like {@link #decide}, but falls back to UTF-8 if the encoding is uncertain. */
     public static Encoding likeliest(byte[] page, String contentType) {
         Encoding decided = decide(page, contentType).encoding();
         return decided == null ? Encoding.UTF_8 : decided;
@@ -159,7 +159,7 @@ public final class PageEncoding {
         return broken * NON_ASCII_PER_BROKEN <= nonAscii;
     }
 
-    /** Accented Latin letters stand between ASCII letters. The bytes of other scripts come in runs. */
+    /** Accented Latin letters occur between ASCII letters, whereas other scripts produce runs of non-ASCII bytes. */
     private static boolean isOtherScript(byte[] page, int nonAscii) {
         int inRuns = 0;
         for (int i = 1; i < page.length; i++) {

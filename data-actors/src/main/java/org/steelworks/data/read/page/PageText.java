@@ -8,7 +8,7 @@ import org.jsoup.nodes.Element;
 import org.steelworks.data.read.record.DamagedInput;
 import org.steelworks.text.encoding.Encoding;
 
-/** The text that a reader of a web page sees. Time and memory are linear in the size of the page. */
+/** Extracts the visible text of a web page. Time and memory are linear in the size of the page. */
 public final class PageText {
     /** A page in the wrong encoding has far more replacement characters than one with a few broken bytes. */
     private static final int CHARACTERS_PER_BROKEN = 50;

@@ -26,7 +26,7 @@ final class PageWriter implements NodeFilter {
     private static final Pattern ALIGNED = Pattern.compile("vertical-align\\s*:\\s*(super|sub)");
     private static final Pattern NOTE_MARK = Pattern.compile("[\\[(]?(\\d{1,4}|[a-z*†‡]|note \\d+)[\\])]?");
 
-    /** A cell with more nodes or paragraphs than these holds a part of the page, and not a value. */
+    /** A cell with more nodes or paragraphs than these limits is used for page layout rather than for a value. */
     private static final int CELL_NODES = 200;
 
     private static final int CELL_PARAGRAPHS = 2;

@@ -4,7 +4,7 @@ package org.steelworks.data.read.page;
 public final class PlainLayout {
     private final StringBuilder text = new StringBuilder();
 
-    /** Whether a script that has no spaces between words, or its punctuation, contains the character. */
+    /** Whether the character belongs to a script without spaces between words, or to its punctuation. */
     public static boolean isUnspaced(int c) {
         return (c >= 0x2E80 && c <= 0x30FF)
                 || (c >= 0x3400 && c <= 0x9FFF)

@@ -2,7 +2,10 @@ package org.steelworks.data.read.record;
 
 import java.io.IOException;
 
-/** The content of a file is at fault, so trying again is no use. Nothing after this point can be read unless it resumes. */
+/**
+ * Thrown if a file's content is corrupt, so retrying cannot help. The rest of the file is unreadable unless
+ * {@link #resumes()} is true.
+ */
 public final class DamagedInput extends IOException {
     private static final long serialVersionUID = 1L;
 

@@ -2,7 +2,7 @@ package org.steelworks.data.read.record;
 
 /** How far a compressed file may expand. */
 public final class ExpansionLimit {
-    /** How many times its own size, in addition to the floor. Text reaches 5 to 20. */
+    /** The allowed multiple of the file's size, in addition to {@link #FLOOR}. Normal text expands 5 to 20 times. */
     public static final long RATIO = 200;
 
     /** Bytes that any file may expand to. */

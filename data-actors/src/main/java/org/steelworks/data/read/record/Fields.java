@@ -5,7 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 
-/** Access to the fields of a record that says what is wrong with them. */
+/** Accessors for JSON fields that throw descriptive errors if a field is missing or has the wrong type. */
 public final class Fields {
     private Fields() {}
 
@@ -20,7 +20,7 @@ public final class Fields {
         return value;
     }
 
-    /** The text under {@code key}; null reads as empty, as the original has it. */
+    /** Returns the string under {@code key}. JSON null becomes an empty string, as in Steel-LLM. */
     public static String text(JsonNode object, String key) throws MalformedRecord {
         JsonNode value = required(object, key);
         if (value.isNull()) {
@@ -40,7 +40,7 @@ public final class Fields {
         return value;
     }
 
-    /** The names of the fields that hold a text, a list or an object, but for those that are read. */
+    /** Returns the names of the fields with a non-empty string, list or object, except those in {@code read}. */
     public static List<String> besides(JsonNode object, String... read) {
         List<String> names = new ArrayList<>();
         object.fields().forEachRemaining(field -> {

@@ -8,10 +8,10 @@ import java.util.function.Predicate;
 import org.steelworks.text.StrictUtf8;
 
 /**
- * A record's JSON object.
+ * The result of parsing a record as a JSON object.
  *
- * @param object null where it has none
- * @param problem why; empty where it has one
+ * @param object the object, or null on failure
+ * @param problem the error message, or empty on success
  */
 public record JsonRow(JsonNode object, String problem) {
     /** Reads a record strictly: UTF-8, and one JSON object. */
@@ -19,7 +19,7 @@ public record JsonRow(JsonNode object, String problem) {
         return of(line, rules, other -> false);
     }
 
-    /** The same, but values that pass the test count as objects. */
+    /** Parses a record strictly, but also accepts non-object values that match {@code alsoTaken}. */
     public static JsonRow of(RawLine line, ReadingRules rules, Predicate<JsonNode> alsoTaken) {
         if (!line.problem().isEmpty()) {
             return new JsonRow(null, line.problem());
@@ -30,7 +30,7 @@ public record JsonRow(JsonNode object, String problem) {
         } catch (CharacterCodingException e) {
             return new JsonRow(null, RecordParser.NOT_UTF8);
         }
-        // The original takes a byte order mark for a fault of the line.
+        // Steel-LLM rejects a line that starts with a byte order mark.
         boolean marked = rules == ReadingRules.CORRECTED && line.number() == 1 && json.startsWith("\uFEFF");
         JsonNode record;
         try {
@@ -45,7 +45,7 @@ public record JsonRow(JsonNode object, String problem) {
                 : new JsonRow(null, "the record is " + Fields.kind(record) + ", expected a JSON object");
     }
 
-    /** Names the usual mistakes in JSON that was typed or copied. */
+    /** Returns a hint for common mistakes in typed or pasted JSON, or an empty string. */
     private static String advice(String json) {
         String line = json.replace("\uFEFF", "").strip();
         if (line.startsWith("```")) {
@@ -60,7 +60,7 @@ public record JsonRow(JsonNode object, String problem) {
         return line.endsWith("},") || line.endsWith(",}") || line.endsWith(", }") ? "; remove the trailing comma" : "";
     }
 
-    /** What the parser met, without its codes, its settings and its list of what it would have liked. */
+    /** Simplifies Jackson's message by removing character codes, setting names and lists of expected tokens. */
     private static String fault(JsonProcessingException e) {
         return e.getOriginalMessage()
                 .replaceFirst("(?s)^Trailing token.*", "a second value follows it; put each on its own line")

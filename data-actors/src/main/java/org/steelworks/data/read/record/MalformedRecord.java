@@ -1,6 +1,9 @@
 package org.steelworks.data.read.record;
 
-/** Leaves a reader's rule from its depth; never leaves the reader. */
+/**
+ * Thrown by a {@link RawReader} if a record does not match its format. The parser converts it to
+ * {@link RawRecord.Malformed}.
+ */
 public final class MalformedRecord extends Exception {
     private static final long serialVersionUID = 1L;
 

@@ -3,23 +3,24 @@ package org.steelworks.data.read.record;
 import java.util.Arrays;
 
 /**
- * One record of a raw file: a line that is not blank, an element of an array, a row of a table.
+ * One record of a raw file: a non-blank line, an array element or a table row.
  *
- * @param number of the line, element or row, from 1, counted from where reading began; 0 for the file as a whole
- * @param index of the record, from 0: blank lines do not count
- * @param bytes without the line end; a row as a JSON object; the first bytes only where there is a problem
- * @param problem why the record cannot be read at all; empty when it can
- * @param last whether the problem cost an unknown number of records, usually all that follow
+ * @param number the one-based line, element or row number, counted from where reading began, or 0 for the whole file
+ * @param index the zero-based record index, not counting blank lines
+ * @param bytes the content without the line break. A row is encoded as a JSON object. An unreadable record has only an
+ *     excerpt
+ * @param problem why the record is unreadable, or empty if it is readable
+ * @param last whether the problem lost an unknown number of records, usually all that follow
  */
 public record RawLine(long number, long index, byte[] bytes, String problem, boolean last) {
     private static final int EXCERPT_BYTES = 800;
 
-    /** The first bytes, as a record with a problem carries them. */
+    /** Truncates the bytes to the excerpt that an error record carries. */
     public static byte[] excerpt(byte[] bytes) {
         return Arrays.copyOf(bytes, Math.min(bytes.length, EXCERPT_BYTES));
     }
 
-    /** What stands for a file of which nothing can be read. */
+    /** Creates the error record for a completely unreadable file. */
     public static RawLine unreadable(String problem) {
         return new RawLine(0, 0, new byte[0], problem, true);
     }

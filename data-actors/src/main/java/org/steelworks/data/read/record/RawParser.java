@@ -2,17 +2,17 @@ package org.steelworks.data.read.record;
 
 import java.util.function.Consumer;
 
-/** What makes a text of the bytes of one record. Implementations are immutable and safe for any thread. */
+/** Converts the bytes of one record to a document. Implementations are immutable and thread-safe. */
 public interface RawParser {
-    /** What the record became; one with a problem is malformed for that reason. Never throws for what is wrong with it. */
+    /** Parses a record. An unreadable or invalid record yields {@link RawRecord.Malformed}, never an exception. */
     default RawRecord parse(RawLine record) {
         return parse(record, field -> {});
     }
 
     /**
-     * The same.
+     * Parses a record and reports its unused fields.
      *
-     * @param leftOut hears the fields with content that the format's rule leaves out of the text
+     * @param leftOut receives the names of the non-empty fields that the format omits from the text
      */
     RawRecord parse(RawLine record, Consumer<String> leftOut);
 }

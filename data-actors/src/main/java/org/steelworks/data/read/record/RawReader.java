@@ -3,17 +3,17 @@ package org.steelworks.data.read.record;
 import com.fasterxml.jackson.databind.JsonNode;
 import java.util.List;
 
-/** The rule that makes a text of one record of a raw format. Implementations are immutable and safe for any thread. */
+/** Extracts the text from one JSON record of a raw format. Implementations are immutable and thread-safe. */
 public interface RawReader {
     /**
-     * Text, or why there is none.
+     * Returns the record's text, or the reason for skipping it.
      *
      * @param record a JSON object
-     * @throws MalformedRecord when the record does not have the format
+     * @throws MalformedRecord if the record does not match the format
      */
     RawRecord read(JsonNode record) throws MalformedRecord;
 
-    /** What else a record says that became a text: the names of fields that the rule leaves out, each as often as it is. */
+    /** Returns the names of the fields of an accepted record that are omitted from its text, once per occurrence. */
     default List<String> leftOut(JsonNode record) {
         return List.of();
     }

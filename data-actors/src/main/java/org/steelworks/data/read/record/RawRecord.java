@@ -1,16 +1,19 @@
 package org.steelworks.data.read.record;
 
-/** What a record of a raw file became. */
+/** The result of parsing one record of a raw file. */
 public sealed interface RawRecord {
     /** A document's text. */
     record Text(String text) implements RawRecord {}
 
-    /** A sound record that its data set's rule leaves out; {@code reason} is the same for all records left out alike. */
+    /**
+     * A valid record that its data set's filter drops. All records dropped by the same filter have the same
+     * {@code reason}.
+     */
     record Skipped(String reason) implements RawRecord {}
 
-    /** A record that does not have the format; it belongs into the quarantine. */
+    /** A record that does not match the format and should be quarantined. */
     record Malformed(String reason) implements RawRecord {}
 
-    /** A document without a text, which only the original's rules write. */
+    /** A document with null text. Only {@link ReadingRules#COMPAT} produces it. */
     record NoText() implements RawRecord {}
 }

@@ -3,21 +3,21 @@ package org.steelworks.data.read.record;
 import org.steelworks.text.encoding.Encoding;
 
 /**
- * How much of a file is read, and how.
+ * The byte range and options for reading a file.
  *
- * @param start only records that begin at this byte on disk or behind it
- * @param end and before this one; counts for divisible files alone
- * @param longest longest record read, in bytes
- * @param encoding of the text, which tables and packed bytes do not have
- * @param characters of the longest document that is made of a text file; a longer one is cut
+ * @param start the file offset at or after which a record must start
+ * @param end the file offset before which a record must start. Only applies to splittable files
+ * @param longest the maximum record size, in bytes
+ * @param encoding the encoding of the decompressed text. Binary tables ignore it
+ * @param characters the maximum length of a document from a text file. Longer documents are split
  */
 public record Reading(long start, long end, int longest, ReadingRules rules, Encoding encoding, int characters) {
-    /** Text in UTF-8, in documents of any length. */
+    /** Reads UTF-8 text, with no character limit on documents. */
     public Reading(long start, long end, int longest, ReadingRules rules) {
         this(start, end, longest, rules, Encoding.UTF_8, Integer.MAX_VALUE);
     }
 
-    /** A file from its beginning to its end. */
+    /** Reads a whole file. */
     public static Reading whole(int longest, ReadingRules rules) {
         return new Reading(0, Long.MAX_VALUE, longest, rules);
     }
@@ -26,7 +26,7 @@ public record Reading(long start, long end, int longest, ReadingRules rules, Enc
         return new Reading(start, end, longest, rules, other, characters);
     }
 
-    /** @param most characters of a document that is made of a text file */
+    /** @param most the maximum number of characters in a document from a text file */
     public Reading upTo(int most) {
         return new Reading(start, end, longest, rules, encoding, most);
     }

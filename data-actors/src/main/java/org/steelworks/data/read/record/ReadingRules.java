@@ -1,12 +1,12 @@
 package org.steelworks.data.read.record;
 
-/** Which treatment of defects: ours, or the original program's. */
+/** Selects whether to reproduce Steel-LLM's preprocessing bugs. */
 public enum ReadingRules {
-    /** A bad record goes to the quarantine and the next one is read; the end of a conversation stays as it is. */
+    /** Quarantines a bad record and continues. The end of a conversation is preserved. */
     CORRECTED,
     /**
-     * As the original program: a bad record or a blank line ends its file, and the end of a conversation loses every
-     * character of the set {@code < | i m _ e n d >} and line feed.
+     * Matches Steel-LLM: a bad record or a blank line ends its file. Line feeds and all characters in {@code < | i m _
+     * e n d >} are stripped from the end of a conversation.
      */
     COMPAT
 }

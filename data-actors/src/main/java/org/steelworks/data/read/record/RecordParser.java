@@ -12,8 +12,8 @@ import java.util.function.Consumer;
 import org.steelworks.data.document.Reject;
 
 /**
- * The bytes of a JSON object to a text, strictly: UTF-8, one JSON value, no lone surrogates in the text. NaN and Infinity
- * are numbers as they are for the original. Safe for any thread.
+ * Parses a JSON record strictly and extracts its text. It requires valid UTF-8, exactly one JSON value and no lone
+ * surrogates in the text. NaN and Infinity are accepted as numbers, as in Steel-LLM. Thread-safe.
  */
 public final class RecordParser implements RawParser {
     private static final ObjectReader JSON = JsonMapper.builder(JsonFactory.builder()
@@ -38,7 +38,7 @@ public final class RecordParser implements RawParser {
         this.rules = rules;
     }
 
-    /** The dialect of the records. */
+    /** The JSON reader that is configured for records. */
     public static ObjectReader json() {
         return JSON;
     }

@@ -8,24 +8,24 @@ import java.util.Optional;
 /** The records of a raw file, or of a part of one, in order and within bounded memory. Not thread-safe. */
 public interface RecordSource extends Closeable {
     /**
-     * The next record, null behind the last. What is wrong with the content is a record with a problem.
+     * Returns the next record, or null at the end. Invalid content yields a record with a {@link RawLine#problem()}.
      *
-     * @throws IOException when the disk, not the content, is at fault
+     * @throws IOException only for I/O errors
      */
     RawLine next() throws IOException;
 
-    /** Lines, elements or rows read so far, those included that were blank: the numbers that records are counted by. */
+    /** The number of lines, elements or rows read so far, including blank ones. Record numbers use the same unit. */
     long lines();
 
-    /** Blank lines passed over so far. */
+    /** The number of blank lines skipped so far. */
     long blankLines();
 
-    /** What else was skipped so far, such as title rows or sheets. Also valid after closing. */
+    /** Describes other content skipped so far, such as title rows or sheets. Also valid after closing. */
     default List<String> notes() {
         return List.of();
     }
 
-    /** Where a record is, if its number alone does not say. Also valid after closing. */
+    /** Describes a record's location if its number alone is not enough. Also valid after closing. */
     default Optional<String> place(long number) {
         return Optional.empty();
     }

@@ -4,7 +4,10 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
-/** A row as it grows into a JSON object; strings are taken over byte by byte, so that damage in them stays to be seen. */
+/**
+ * Builds the JSON object for a table row. Strings are copied without decoding, so that invalid UTF-8 can still be
+ * detected later.
+ */
 public final class RowBytes {
     private static final byte[] HEX = "0123456789abcdef".getBytes(StandardCharsets.US_ASCII);
     /** A byte becomes at most {@code \}u and four digits. */
@@ -15,7 +18,9 @@ public final class RowBytes {
     private int size;
     private long length;
 
-    /** @param longest strings of a row that are kept, in bytes; the rest is counted and left out */
+    /**
+     * @param longest the maximum total size of a row's strings, in bytes. Further strings are counted but not stored
+     */
     public RowBytes(int longest) {
         this.longest = longest;
     }
@@ -36,18 +41,18 @@ public final class RowBytes {
         label(name);
     }
 
-    /** The name of a value within one. */
+    /** Writes a key, without a preceding comma, as nested objects need. */
     public void label(String name) {
         escaped(name.getBytes(StandardCharsets.UTF_8));
         put(':');
     }
 
-    /** A bracket or comma of a value that has parts. */
+    /** Writes a structural character, such as a bracket or comma. */
     public void mark(char c) {
         put(c);
     }
 
-    /** A number, a truth value or null. */
+    /** Writes a number, a boolean or null. */
     public void literal(String text) {
         append(text.getBytes(StandardCharsets.US_ASCII));
     }
@@ -57,7 +62,7 @@ public final class RowBytes {
         escaped(length <= longest ? value : new byte[0]);
     }
 
-    /** A value of a JSON column. It becomes a string if it is not valid JSON. */
+    /** Writes the value of a JSON column. Invalid JSON is written as a string. */
     public void json(byte[] value) {
         if (length + value.length <= longest && isJson(value)) {
             length += value.length;
@@ -86,7 +91,7 @@ public final class RowBytes {
         return Arrays.copyOf(bytes, size);
     }
 
-    /** Bytes of the strings as JSON has them, those left out included. */
+    /** The size of the row's JSON-escaped strings in bytes, including those that were not stored. */
     public long length() {
         return length;
     }

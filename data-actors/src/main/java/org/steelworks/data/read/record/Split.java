@@ -4,7 +4,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 
-/** The purpose of a part of a data set, by keywords that include those of the Hugging Face {@code datasets} library. */
+/** A data set split. It is recognized by keywords, which include those of the Hugging Face {@code datasets} library. */
 public enum Split {
     TEST("test", "testing", "eval", "evaluation", "testset", "testdata", "evalset", "holdout", "heldout", "测试集"),
     VALIDATION("validation", "valid", "dev", "val", "validset", "devset", "valset", "验证集"),

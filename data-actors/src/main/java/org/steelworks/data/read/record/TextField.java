@@ -6,13 +6,13 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * Where a plain record keeps its text.
+ * The field that holds a record's text.
  *
- * @param name a key or column, or keys of objects within objects with dots between them; a key that is spelt with the dots
- *     comes first. Several with commas between them: the first that a record has counts
+ * @param name a key, a column or a dotted path into nested objects. A literal key with dots takes precedence over the
+ *     path. In a comma-separated list, the first field that the record has is used
  */
 public record TextField(String name) {
-    /** What documents are written with. */
+    /** The default field, which output documents also use. */
     public static final TextField TEXT = new TextField("text");
 
     public TextField {
@@ -21,7 +21,7 @@ public record TextField(String name) {
         }
     }
 
-    /** The field's value, which may be null in JSON's sense or no string; empty where it is missing. */
+    /** Returns the field's value, or empty if it is missing. The value may be JSON null or another non-string. */
     public Optional<JsonNode> in(JsonNode record) {
         for (String one : names()) {
             JsonNode value = in(record, one);
@@ -50,7 +50,7 @@ public record TextField(String name) {
                 .toList();
     }
 
-    /** The columns of a table that may hold it. */
+    /** The table columns that may contain the field. */
     public List<String> columns() {
         return names().stream()
                 .flatMap(each -> Stream.of(each, each.split("\\.", -1)[0]))

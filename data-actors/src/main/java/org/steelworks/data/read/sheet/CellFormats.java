@@ -97,7 +97,7 @@ final class CellFormats {
             String shown = formatter.formatRawCellContents(number, id, format, from1904);
             return shown.isBlank() ? plain : shown.strip();
         } catch (RuntimeException e) {
-            // The library does not know every format.
+            // POI does not support every format.
             return plain;
         }
     }

@@ -4,12 +4,13 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * How a CSV file is written, judging by its start.
+ * The dialect of a CSV file, detected from its first rows.
  *
- * @param separator the one that Excel's {@code sep=} line names, or else the one of which most rows have equally many
+ * @param separator the separator from Excel's {@code sep=} line, or else the candidate whose count per row is most
+ *     consistent
  * @param declared whether the first line is such a {@code sep=} line
- * @param padded whether a space follows every separator of most rows, as people type them
- * @param crEndsRows whether a carriage return without a line feed ends a row; otherwise it is part of a cell
+ * @param padded whether most rows have a space after every separator, as typed files do
+ * @param crEndsRows whether a carriage return without a line feed ends a row. Otherwise it is part of a cell
  */
 record CsvDialect(char separator, boolean declared, boolean padded, boolean crEndsRows) {
     private static final String SEPARATORS = ",;\t|";
@@ -57,7 +58,7 @@ record CsvDialect(char separator, boolean declared, boolean padded, boolean crEn
         for (int i = 0; i < text.length(); i++) {
             char c = text.charAt(i);
             if (quoted) {
-                // The second mark of a doubled one opens the cell again.
+                // In an escaped quote (""), the second quote reopens the cell.
                 quoted = c != '"';
             } else if (c == '"' && mayOpen) {
                 quoted = true;

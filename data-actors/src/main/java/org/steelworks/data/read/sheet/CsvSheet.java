@@ -21,13 +21,13 @@ import org.steelworks.text.StrictUtf8;
 
 /** The rows of a CSV file in UTF-8. The parser sees one character per byte, so invalid bytes affect only their row. */
 final class CsvSheet implements Sheet {
-    /** Bytes that decide the dialect. */
+    /** The number of bytes used to detect the dialect. */
     private static final int LOOKED_AT = 1 << 16;
 
     private static final String BYTE_ORDER_MARK = "\u00EF\u00BB\u00BF";
     /** Hides a carriage return that is part of a cell from the parser. No byte has this value. */
     private static final char HIDDEN_CR = '\u0100';
-    /** What surrounds a table that was copied from a chat or a README. */
+    /** The Markdown fence around a table that was copied from a chat or a README. */
     private static final Pattern CODE_FENCE = Pattern.compile("```(csv|tsv)?");
 
     private final Characters in;
@@ -45,7 +45,7 @@ final class CsvSheet implements Sheet {
         this.byLine = byLine;
     }
 
-    /** @param longest longest row read, in bytes */
+    /** @param longest the maximum row size, in bytes */
     static CsvSheet open(InputStream content, int longest, boolean exact) throws IOException {
         BufferedInputStream in = new BufferedInputStream(content, 2 * LOOKED_AT);
         in.mark(LOOKED_AT + 1);
@@ -122,7 +122,7 @@ final class CsvSheet implements Sheet {
         in.close();
     }
 
-    /** One character per byte. Ends a row whose quotation mark is never closed before it fills the memory. */
+    /** Maps each byte to one character. It limits the row size, so that an unclosed quote cannot exhaust memory. */
     private static final class Characters extends Reader {
         private final BufferedInputStream in;
         private final int longest;

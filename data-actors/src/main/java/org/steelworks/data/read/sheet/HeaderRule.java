@@ -20,8 +20,8 @@ final class HeaderRule {
     private HeaderRule() {}
 
     /**
-     * The first row with the most known names. Without any, it is {@link #NONE} if the layout allows that, or else the
-     * first row that fills more than half as many cells as the fullest one.
+     * Returns the index of the first row with the most known column names. If no row has any, returns {@link #NONE} if
+     * the layout allows headerless tables, or else the first row with more than half as many cells as the fullest row.
      */
     static int place(List<Sheet.Row> rows, TableLayout layout) {
         int best = NONE;

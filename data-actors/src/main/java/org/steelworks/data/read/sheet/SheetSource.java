@@ -28,7 +28,7 @@ public final class SheetSource implements RecordSource {
     private final List<Sheet.Row> ahead = new ArrayList<>();
     private final List<String> notes = new ArrayList<>();
     private SortedMap<Integer, String> names;
-    /** Null if the table has none. */
+    /** The header row, or null if the table has none. */
     private Sheet.Row header;
 
     private String damage = "";
@@ -47,20 +47,20 @@ public final class SheetSource implements RecordSource {
     /**
      * Opens a CSV file.
      *
-     * @param content in UTF-8
-     * @param longest longest row read, in bytes
+     * @param content the UTF-8 content
+     * @param longest the maximum row size, in bytes
      */
     public static RecordSource csv(InputStream content, TableLayout layout, int longest) throws IOException {
         return new SheetSource(CsvSheet.open(content, longest, layout.exact()), layout, longest);
     }
 
-    /** How many of the header's names the layout knows. */
+    /** The number of header names that the layout recognizes. */
     int knownNames() throws IOException {
         findHeader();
         return header == null ? 0 : HeaderRule.known(header, layout);
     }
 
-    /** Whether there is neither a cell nor damage. Valid before the first record is read. */
+    /** Whether the sheet has no cells and no read error. Valid before the first record is read. */
     boolean isEmpty() throws IOException {
         findHeader();
         return header == null && ahead.isEmpty() && damage.isEmpty();

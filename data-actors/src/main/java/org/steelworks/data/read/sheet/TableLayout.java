@@ -9,12 +9,12 @@ import org.steelworks.data.read.format.OrdinaryReader;
 import org.steelworks.text.chat.PlainKeys;
 
 /**
- * What a caller expects of a CSV file or a worksheet.
+ * The expected layout of a CSV file or worksheet.
  *
- * @param knownNames counts the column names that the caller knows among a row's cells, which are in plain spelling
- * @param withoutHeader the columns of a table in which no row has a known name; if empty, such a table has a header too
- * @param exact whether CSV cells keep their spaces, empty cells are fields, and CSV rows must be as wide as the header. CSV
- *     rows are then numbered by the line on which they start
+ * @param knownNames counts the recognized column names among a row's normalized cells
+ * @param withoutHeader the column names to use if no row has a recognized name. If empty, a header is always assumed
+ * @param exact whether CSV cells keep their spaces, empty cells are fields, and CSV rows must be as wide as the header.
+ *     CSV rows are then numbered by the line on which they start
  */
 public record TableLayout(ToIntFunction<Set<String>> knownNames, List<String> withoutHeader, boolean exact) {
     /** A table of texts or conversations, in the usual columns or in the given ones. */

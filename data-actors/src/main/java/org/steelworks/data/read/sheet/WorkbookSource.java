@@ -51,7 +51,7 @@ public final class WorkbookSource implements RecordSource {
     /**
      * Opens a workbook.
      *
-     * @param longest longest row read, in bytes
+     * @param longest the maximum row size, in bytes
      * @throws DamagedInput if nothing can be read
      */
     public static RecordSource open(Path path, TableLayout layout, int longest) throws IOException {

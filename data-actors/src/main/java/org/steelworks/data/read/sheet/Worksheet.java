@@ -23,7 +23,7 @@ final class Worksheet implements Sheet {
 
     private final Workbook book;
     private final XmlPart xml;
-    /** The last row of each merged range, by the place of its first cell. */
+    /** The last row of each merged range, keyed by the index of its first cell. */
     private final Map<Long, Long> merges;
 
     private final Map<Integer, Merged> openMerges = new HashMap<>();
@@ -88,7 +88,7 @@ final class Worksheet implements Sheet {
                     throw xml.damaged();
                 }
                 String value = cell(column);
-                // Like a CSV file, which has quotation marks around a cell of several lines.
+                // Multi-line cells keep their whitespace, as they do in CSV files, where they are quoted.
                 value = value.indexOf('\n') >= 0 ? value : value.strip();
                 if (!value.isEmpty()) {
                     cells.put(column, value);

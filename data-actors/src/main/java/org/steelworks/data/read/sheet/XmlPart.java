@@ -67,7 +67,9 @@ final class XmlPart implements Closeable {
         return depth;
     }
 
-    /** Moves to the next element anywhere inside the one at depth {@code within}. Returns false at the end of that one. */
+    /**
+     * Moves to the next descendant of the open element at depth {@code within}. Returns false when that element ends.
+     */
     boolean next(int within) throws DamagedInput {
         while (depth >= within) {
             int event = advance();

@@ -11,7 +11,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import org.steelworks.core.io.Disk;
 
-/** A local disk, with data and folder entries forced to it. */
+/** A {@link UnitStore} on the local disk that fsyncs file contents and directory entries. */
 public final class DurableStore implements UnitStore {
     @Override
     public OutputStream create(Path file) throws IOException {

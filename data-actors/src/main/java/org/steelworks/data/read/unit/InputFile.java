@@ -6,15 +6,15 @@ import org.steelworks.data.read.format.RawFormat;
 import org.steelworks.text.encoding.Encoding;
 
 /**
- * One raw file.
+ * One raw input file.
  *
- * @param set number of its input set
- * @param source its name in reports: relative to the folder it was found in, with forward slashes
- * @param bytes length on disk
- * @param modifiedMs time of its last change, so that a file which changes between runs is read anew
- * @param format decided, not {@link RawFormat#AUTO}
- * @param container how its records lie in it
- * @param encoding of its text
+ * @param set the index of its input set
+ * @param source its name in reports: the path relative to the input folder, with forward slashes
+ * @param bytes its size on disk
+ * @param modifiedMs its modification time, so that a file that changes between runs is read again
+ * @param format its format, never {@link RawFormat#AUTO}
+ * @param container the layout of its records
+ * @param encoding its text encoding
  */
 public record InputFile(
         int set,
@@ -25,7 +25,10 @@ public record InputFile(
         RawFormat format,
         Container container,
         Encoding encoding) {
-    /** Whether it may be cut into parts that are read on their own: places in the file say nothing of text that is recoded. */
+    /**
+     * Whether the file can be split into independent byte ranges. Transcoded files cannot, because transcoding changes
+     * the offsets.
+     */
     boolean isDivisible() {
         return encoding == Encoding.UTF_8 && container.isDivisible(source);
     }

@@ -1,12 +1,12 @@
 package org.steelworks.data.read.unit;
 
 /**
- * What one operator did.
+ * The statistics of one operator.
  *
- * @param in documents it was given
- * @param out documents it kept
- * @param changed documents whose text it changed
- * @param nanos time spent in it, added over threads
+ * @param in the number of input documents
+ * @param out the number of documents kept
+ * @param changed the number of documents whose text changed
+ * @param nanos the time spent, summed over threads
  */
 public record OperatorTally(String name, long in, long out, long changed, long nanos) {
     OperatorTally plus(OperatorTally other) {

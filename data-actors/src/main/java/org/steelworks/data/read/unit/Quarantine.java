@@ -5,19 +5,19 @@ import static org.steelworks.core.json.Mappers.JSON;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import org.steelworks.data.document.Reject;
 
-/** The lines of {@code quarantine.jsonl}: place, cause and beginning of every record that became no document. */
+/** Formats the lines of {@code quarantine.jsonl}: the location, reason and an excerpt of each rejected record. */
 public final class Quarantine {
-    /** Key of the line number, which is counted from the unit's beginning until units are put together. */
+    /** The key of the line number, which is relative to the start of the unit until the units are merged. */
     public static final String LINE = "line";
 
     private Quarantine() {}
 
-    /** One line, without its end. */
+    /** Formats one line, without a line break. */
     public static String line(String set, Reject reject) {
         return line(JSON.createObjectNode().put("set", set), reject);
     }
 
-    /** The same for packing, which has no input sets. */
+    /** Formats one line for packing, which has no input sets. */
     public static String line(Reject reject) {
         return line(JSON.createObjectNode(), reject);
     }

@@ -6,22 +6,22 @@ import org.steelworks.data.read.format.RawFormat;
 import org.steelworks.text.encoding.Encoding;
 
 /**
- * How plain text is read where its format is decided by what is in a file.
+ * Options for plain-text files whose format is detected automatically.
  *
- * @param document what a document is
- * @param encoding of all files, or null to decide for each by its content
+ * @param document how a file is divided into documents
+ * @param encoding the encoding of all files, or null to detect it per file
  */
 public record TextFiles(Document document, Encoding encoding) {
     private static final String AUTO = "auto";
 
-    /** A file is a document, in the encoding that its content shows. */
+    /** One document per file, with automatic encoding detection. */
     public static final TextFiles USUAL = new TextFiles(Document.FILE, null);
 
     /**
-     * The same where a recipe says nothing else.
+     * Applies a recipe's settings. The value {@code auto} keeps the current setting.
      *
-     * @param said what a document is, by its key, or {@code auto}
-     * @param encodingSaid by its key, or {@code auto}
+     * @param said the key of a {@link Document}, or {@code auto}
+     * @param encodingSaid the key of an encoding, or {@code auto}
      */
     public TextFiles unless(String said, String encodingSaid) {
         return new TextFiles(
@@ -29,7 +29,7 @@ public record TextFiles(Document document, Encoding encoding) {
                 encodingSaid.equals(AUTO) ? encoding : Encoding.of(encodingSaid));
     }
 
-    /** What a document is in a text file. */
+    /** The part of a text file that forms one document. */
     public enum Document {
         FILE("file", RawFormat.DOCUMENT),
         PARAGRAPH("paragraph", RawFormat.TXT),
@@ -53,9 +53,9 @@ public record TextFiles(Document document, Encoding encoding) {
         }
 
         /**
-         * The one of that name.
+         * Looks up a value by key.
          *
-         * @throws IllegalArgumentException naming the known ones
+         * @throws IllegalArgumentException if the key is unknown. The message lists the valid keys
          */
         public static Document of(String key) {
             return Arrays.stream(values())

@@ -1,9 +1,9 @@
 package org.steelworks.data.read.unit;
 
 /**
- * A piece of work: the records that begin in [start, end) of a file.
+ * A unit of preprocessing work: the records that start in the byte range [start, end) of a file.
  *
- * @param number in the order of the output, from 0
+ * @param number the zero-based position in the output order
  */
 public record Unit(int number, InputFile file, long start, long end) {
     /** Bytes on disk. */

@@ -11,9 +11,9 @@ import java.util.stream.Stream;
 import org.steelworks.core.io.Disk;
 
 /**
- * Where the outputs of units lie until all are done: a folder beside the results, removed with the last of them. Each plan
- * has its own, and each attempt at a unit writes under names of its own, so that a node which was paused and comes back
- * after its unit was given to another can spoil nothing.
+ * The working folder for a plan's unit outputs. It is next to the results, and is removed when they are complete. Each
+ * attempt at a unit uses its own file names, so a paused node that wakes up after its unit was reassigned cannot
+ * corrupt anything.
  */
 public record UnitFolder(Path folder) {
     private static final Pattern NAME = Pattern.compile("\\.prepare-[0-9a-f]{32}(\\.gone)?");
@@ -22,14 +22,14 @@ public record UnitFolder(Path folder) {
     private static final String OWNER = "owner-";
     private static final String RULES = "rules-";
 
-    /** What a unit writes. */
+    /** The kinds of output file of a unit. */
     public enum Part {
         DOCUMENTS("jsonl"),
         QUARANTINE("jsonl"),
         TRACE("jsonl"),
-        /** Of the kept documents, for deduplication. */
+        /** The signatures of the kept documents, for deduplication. */
         SIGNATURES("longs"),
-        /** What the operators did, one JSON object. */
+        /** A JSON object that describes the operators' effects. */
         EVIDENCE("json");
 
         private final String ending;
@@ -54,12 +54,12 @@ public record UnitFolder(Path folder) {
                 .toList();
     }
 
-    /** Records the version of the rules that the units are done under. */
+    /** Records the version of the preprocessing rules that produce the units. */
     public void markRules(int version) throws IOException {
         Files.write(folder.resolve(RULES + version), new byte[0]);
     }
 
-    /** Whether the units were done under this version of the rules. The first releases left no mark. */
+    /** Whether the units were produced by this version of the rules. Folders from the first releases have no marker. */
     public boolean hasRules(int version) {
         return Files.exists(folder.resolve(RULES + version));
     }
@@ -75,8 +75,8 @@ public record UnitFolder(Path folder) {
     }
 
     /**
-     * Makes a coordinator the one whose orders count: takes the folder from an earlier one, and removes what attempts of
-     * its time left unfinished.
+     * Makes this coordinator the folder's owner. Removes the previous owner's marker and the temporary files of
+     * unfinished attempts.
      */
     public void own(String owner) throws IOException {
         for (Path path : list(folder)) {
@@ -88,20 +88,20 @@ public record UnitFolder(Path folder) {
         Files.createFile(folder.resolve(OWNER + owner));
     }
 
-    /** Whether the folder is here and {@link #own owned} by that coordinator. */
+    /** Whether the folder exists and is {@link #own owned} by that coordinator. */
     public boolean isOwnedBy(String owner) {
         return Files.exists(folder.resolve(OWNER + owner));
     }
 
-    /** The unit's file of that part, complete when it exists. */
+    /** The final path of a unit's output file. The file is complete if it exists. */
     public Path part(int unit, Part part) {
-        // without a Formatter, because the duplicate search asks for each signature that it reads
+        // Avoid the slow Formatter, because deduplication calls this for every signature that it reads.
         String number = Integer.toString(unit);
         return folder.resolve("unit-" + "0".repeat(Math.max(0, 8 - number.length())) + number + "."
                 + part.name().toLowerCase(Locale.ROOT) + "." + part.ending);
     }
 
-    /** The same while an attempt writes it. */
+    /** The temporary path of a unit's output file while an attempt writes it. */
     public Path aside(int unit, Part part, String attempt) {
         return folder.resolve("unit-%08d.%s.%s".formatted(unit, part.name().toLowerCase(Locale.ROOT), attempt) + ASIDE);
     }
@@ -110,7 +110,7 @@ public record UnitFolder(Path folder) {
         return folder.resolve("units.jsonl");
     }
 
-    /** Removes the folder and all in it; whoever still works in it finds it gone at once. */
+    /** Deletes the folder. It is renamed first, so that it disappears atomically for any remaining writer. */
     public void remove() throws IOException {
         Path gone = folder.resolveSibling(folder.getFileName() + GONE);
         delete(gone);

@@ -16,9 +16,11 @@ import java.util.TreeMap;
 import java.util.function.BiConsumer;
 
 /**
- * Says which units of a plan are done and what came of them. An append-only file: first the plan's digest, then a line
- * per unit, forced to disk after the unit's files. A torn last line is cut; a ledger of another plan is put away with
- * all outputs. One writer; not thread-safe.
+ * An append-only log of a plan's finished units and their statistics. The first line holds the plan's digest. Each
+ * unit's line is fsynced after the unit's files.
+ *
+ * <p>On opening, a partially written last line is truncated, and a ledger of another plan is deleted with all its
+ * outputs. Allows a single writer. Not thread-safe.
  */
 public final class UnitLedger {
 
@@ -26,13 +28,13 @@ public final class UnitLedger {
     private final UnitStore store;
     private final Map<Integer, Counts> done = new TreeMap<>();
 
-    /** What stays in memory of a unit's tally. Its size does not depend on the recipe or the input. */
+    /** The part of a unit's tally that is kept in memory. Its size does not depend on the recipe or the input. */
     public record Counts(long documents, long kept) {}
 
     /** First line of the file. */
     private record Head(String plan) {}
 
-    /** Every other line. */
+    /** Each line after the first. */
     private record Entry(int unit, UnitTally tally) {}
 
     private UnitLedger(UnitFolder folder, UnitStore store) {
@@ -40,7 +42,7 @@ public final class UnitLedger {
         this.store = store;
     }
 
-    /** The ledger of the plan with this digest, begun where there is none. */
+    /** Opens or creates the ledger of the plan with this digest. */
     public static UnitLedger open(UnitFolder folder, String planDigest, UnitStore store) throws IOException {
         UnitLedger ledger = new UnitLedger(folder, store);
         cutTornLine(folder.ledger());

@@ -4,15 +4,15 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Cuts files into units, in the order of the files. Cuts are at fixed positions; the record, or the row group of a
- * table, that lies across one belongs to the unit where it begins, so nothing has to be read to plan, and the plan depends on names and lengths alone.
+ * Splits files into units at fixed byte offsets, in file order. A record or Parquet row group that crosses a boundary
+ * belongs to the unit in which it starts. Planning therefore reads no data, and depends only on file names and sizes.
  */
 public final class UnitPlan {
     private UnitPlan() {}
 
     /**
-     * @param unitBytes length of a unit; a file that cannot be read in parts is one unit whatever its length
-     * @param wholeFiles whether no file may be cut
+     * @param unitBytes the size of a unit. An unsplittable file is always one unit
+     * @param wholeFiles whether to disable splitting
      */
     public static List<Unit> of(List<InputFile> files, long unitBytes, boolean wholeFiles) {
         List<Unit> units = new ArrayList<>();

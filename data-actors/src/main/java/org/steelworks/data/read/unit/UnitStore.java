@@ -4,14 +4,14 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Path;
 
-/** The disk as cleaning uses it: the seam where tests make it fail. */
+/** The disk writes of a preprocessing job. Tests implement it to inject failures. */
 public interface UnitStore {
-    /** A new empty file; what was there is gone. Not durable before {@link #publish}. */
+    /** Creates or truncates a file. It is not durable until {@link #publish} is called. */
     OutputStream create(Path file) throws IOException;
 
-    /** Makes {@code aside}, which is closed, durable and gives it the name {@code target} in one step. */
+    /** Makes the closed file {@code aside} durable, and atomically renames it to {@code target}. */
     void publish(Path aside, Path target) throws IOException;
 
-    /** Adds a line to a file, which may be new; durable when it returns. */
+    /** Durably appends a line to a file, creating the file if necessary. */
     void append(Path file, String line) throws IOException;
 }

@@ -7,17 +7,17 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * What came of the records of one unit, or of several added up.
+ * The record counts of one unit, or their sum over several units.
  *
- * @param lines of the files, blank ones included
- * @param records lines that are not blank
- * @param blank lines passed over
+ * @param lines input lines, including blank ones
+ * @param records non-blank lines
+ * @param blank skipped blank lines
  * @param documents records that became a document
  * @param kept documents that passed the recipe
- * @param quarantined records that did not have the format
- * @param skipped sound records that the data set's rule leaves out, by reason
- * @param leftOut fields of documents that the data set's rule leaves out of the text, by name
- * @param operators in the recipe's order
+ * @param quarantined records that did not match the format
+ * @param skipped valid records that the data set's filter dropped, by reason
+ * @param leftOut fields that the format omitted from the text, by name
+ * @param operators the statistics of each operator, in recipe order
  */
 public record UnitTally(
         long lines,
@@ -29,12 +29,12 @@ public record UnitTally(
         Map<String, Long> skipped,
         Map<String, Long> leftOut,
         List<OperatorTally> operators) {
-    /** More names than that are counted together: data can be in the names of fields. */
+    /** Field names beyond this limit share one counter, because some inputs use data as field names. */
     private static final int MOST_NAMES = 100;
 
     private static final String OTHERS = "other fields";
 
-    /** Nothing yet. */
+    /** The empty tally. */
     public static final UnitTally NONE = new UnitTally(0, 0, 0, 0, 0, 0, Map.of(), Map.of(), List.of());
 
     public UnitTally {
@@ -43,7 +43,7 @@ public record UnitTally(
         operators = List.copyOf(operators);
     }
 
-    /** Nothing yet, with operators that have had nothing. */
+    /** An empty tally with zero counts for these operators. */
     public static UnitTally none(List<String> operators) {
         return NONE.with(
                 0,
@@ -52,7 +52,7 @@ public record UnitTally(
                         .toList());
     }
 
-    /** Both together; a tally without operators has none to add. */
+    /** Adds two tallies. An empty operator list counts as all zeros. */
     public UnitTally plus(UnitTally other) {
         return new UnitTally(
                 lines + other.lines,
@@ -66,14 +66,14 @@ public record UnitTally(
                 sum(operators, other.operators));
     }
 
-    /** The same records with other numbers of documents kept and other counts of operators. */
+    /** Returns a copy with a new kept count and new operator statistics. */
     public UnitTally with(long keptNow, List<OperatorTally> operatorsNow) {
         return new UnitTally(lines, records, blank, documents, keptNow, quarantined, skipped, leftOut, operatorsNow);
     }
 
     private static Map<String, Long> fewNames(Map<String, Long> counts) {
         Map<String, Long> few = new TreeMap<>();
-        // tallies of an earlier version have none
+        // The map is null in tallies stored by an earlier version.
         (counts == null ? Map.<String, Long>of() : new TreeMap<>(counts))
                 .forEach((name, count) ->
                         few.merge(few.size() < MOST_NAMES || few.containsKey(name) ? name : OTHERS, count, Long::sum));

@@ -13,19 +13,20 @@ import java.util.OptionalInt;
 import java.util.TreeMap;
 
 /**
- * Which units wait, which are in work where, and how often each has failed. Decides who gets what next; knows no clock,
- * message or file. A unit that is not done waits, rests before another try, or is in work in exactly one attempt; what is
- * said of any other attempt changes nothing. Not thread-safe.
+ * Assigns units to nodes and counts their failures. It uses no clock, messages or files.
+ *
+ * <p>An unfinished unit is queued, is backing off before a retry, or is running in exactly one attempt. Reports about
+ * any other attempt are ignored. Not thread-safe.
  */
 public final class UnitTracker {
     private final String owner;
     private final Deque<Integer> waiting = new ArrayDeque<>();
     private final Map<Integer, Integer> failures = new HashMap<>();
     private final Map<String, Deal> working = new LinkedHashMap<>();
-    /** Units in work at the places that may get more. */
+    /** The number of running units on each node that accepts work. */
     private final Map<String, Integer> open = new TreeMap<>();
 
-    /** Lower limits for the places that have refused more work. */
+    /** Reduced concurrency limits for nodes that have refused work. */
     private final Map<String, Integer> limits = new HashMap<>();
 
     private int perPlace;
@@ -33,16 +34,16 @@ public final class UnitTracker {
     private long attempts;
 
     /**
-     * A unit for a place.
+     * The assignment of a unit to a node.
      *
-     * @param attempt a name that no other attempt at any unit has
+     * @param attempt an ID that is unique across all attempts and units
      */
     public record Deal(int unit, String place, String attempt) {}
 
     /**
-     * @param owner begins the names of attempts; differs from that of every other book of the plan
-     * @param units to do, in the order in which they are begun
-     * @param perPlace most units in work at a place
+     * @param owner the prefix of attempt IDs, which must be unique among the plan's trackers
+     * @param units the units to process, in starting order
+     * @param perPlace the maximum number of concurrent units per node
      */
     public UnitTracker(String owner, Collection<Integer> units, int perPlace) {
         this.owner = owner;
@@ -50,7 +51,7 @@ public final class UnitTracker {
         waiting.addAll(units);
     }
 
-    /** Starts another round of work after {@link #isAllDone}. The places stay open, and attempts still get new names. */
+    /** Starts another round of work after {@link #isAllDone}. The nodes stay open, and attempt IDs remain unique. */
     public void next(Collection<Integer> units, int unitsPerPlace) {
         perPlace = unitsPerPlace;
         failures.clear();
@@ -59,9 +60,9 @@ public final class UnitTracker {
     }
 
     /**
-     * Limits a place to the units that it has now. Each unit that it finishes raises the limit by one.
+     * Limits a node to its current number of units. Each unit that it finishes raises the limit by one.
      *
-     * @return false if it has none; it may then get one
+     * @return false if the node has no units, in which case its limit is one
      */
     public boolean full(String place) {
         int units = inWork(place);
@@ -69,12 +70,12 @@ public final class UnitTracker {
         return units > 0;
     }
 
-    /** The place may get units from now on. */
+    /** Starts assigning units to the node. */
     public void open(String place) {
         open.putIfAbsent(place, inWork(place));
     }
 
-    /** The place gets no more units; those it has stay its own until they are done, failed or returned. */
+    /** Stops assigning units to the node. It keeps its running units until they finish, fail or are returned. */
     public void close(String place) {
         open.remove(place);
     }
@@ -85,7 +86,7 @@ public final class UnitTracker {
                 .count();
     }
 
-    /** Gives waiting units to places with room, to the least busy first. Everything returned is in work now. */
+    /** Assigns queued units to nodes with free capacity, least busy first, and marks them as running. */
     public List<Deal> deal() {
         List<Deal> deals = new ArrayList<>();
         while (!waiting.isEmpty()) {
@@ -106,16 +107,16 @@ public final class UnitTracker {
         return deals;
     }
 
-    /** The attempt succeeded; empty where it is none of those in work. */
+    /** Records a successful attempt. Returns its unit, or empty if the attempt is not running. */
     public OptionalInt done(String attempt) {
         limits.computeIfPresent(place(attempt), (place, limit) -> Math.min(perPlace, limit + 1));
         return end(attempt);
     }
 
     /**
-     * The attempt failed: its unit rests until {@link #again}.
+     * Records a failed attempt. Its unit is not retried until {@link #again} is called.
      *
-     * @return how often the unit has failed now; empty where the attempt is none of those in work
+     * @return the unit's failure count, or empty if the attempt is not running
      */
     public OptionalInt failed(String attempt) {
         OptionalInt unit = end(attempt);
@@ -126,14 +127,14 @@ public final class UnitTracker {
         return OptionalInt.of(failures.merge(unit.getAsInt(), 1, Integer::sum));
     }
 
-    /** The attempt ended without the unit's fault: its unit is the next to be dealt, and this counts as no failure. */
+    /** Ends an attempt without counting a failure, and puts its unit at the front of the queue. */
     public OptionalInt returned(String attempt) {
         OptionalInt unit = end(attempt);
         unit.ifPresent(waiting::addFirst);
         return unit;
     }
 
-    /** A unit that rested waits again. */
+    /** Requeues a failed unit after its backoff. */
     public void again(int unit) {
         resting--;
         waiting.addLast(unit);
@@ -148,29 +149,29 @@ public final class UnitTracker {
         return OptionalInt.of(deal.unit());
     }
 
-    /** The unit of an attempt that is in work. */
+    /** The unit of a running attempt. */
     public OptionalInt unit(String attempt) {
         Deal deal = working.get(attempt);
         return deal == null ? OptionalInt.empty() : OptionalInt.of(deal.unit());
     }
 
-    /** The place of an attempt that is in work, or null. */
+    /** The node of a running attempt, or null. */
     public String place(String attempt) {
         Deal deal = working.get(attempt);
         return deal == null ? null : deal.place();
     }
 
-    /** Attempts in work. */
+    /** The IDs of the running attempts. */
     public List<String> working() {
         return List.copyOf(working.keySet());
     }
 
-    /** Places that have units in work. */
+    /** The number of nodes with running units. */
     public long busyPlaces() {
         return working.values().stream().map(Deal::place).distinct().count();
     }
 
-    /** Whether units wait and no place may get one. */
+    /** Whether units are queued but no node accepts work. */
     public boolean isHeldUp() {
         return !waiting.isEmpty() && open.isEmpty();
     }

@@ -1,2 +1,2 @@
-/** Units of cleaning: which byte ranges there are, what came of each, and what is done. */
+/** The work units of a preprocessing job: their byte ranges, scheduling, statistics and completion state. */
 package org.steelworks.data.read.unit;

@@ -2,7 +2,7 @@ package org.steelworks.data.shard.format;
 
 import java.io.IOException;
 
-/** A packed token file or its index is not what it should be; the message says which, why and what to do. */
+/** A shard or its index is missing or invalid. The message gives the file, cause and remedy. */
 public final class InvalidShard extends IOException {
     public InvalidShard(String message) {
         super(message);

@@ -1,17 +1,17 @@
 package org.steelworks.data.shard.format;
 
 /**
- * Fills shards of one length with token ids, in order: documents go on across the borders of blocks and shards. A full
- * shard is sealed when the next id arrives or at the end, as the original does. Not thread-safe.
+ * Packs token IDs into fixed-size shards. Documents may span blocks and shards. As in Steel-LLM, a full shard is sealed
+ * only when the next ID arrives or packing ends. Not thread-safe.
  */
 public final class Packer {
 
-    /** Takes what is packed, in order. */
+    /** Receives the packed tokens in order. */
     public interface Shards {
-        /** The next ids of the current shard. */
+        /** Appends IDs to the current shard. */
         void tokens(int[] ids, int from, int to);
 
-        /** Ends the current shard after {@code used} ids; what is missing to its length is padding. */
+        /** Ends the current shard after {@code used} IDs. The rest is padding. */
         void seal(long used);
     }
 
@@ -21,7 +21,7 @@ public final class Packer {
     private long tokens;
     private long sealed;
 
-    /** @param elements tokens of a shard, a whole number of blocks */
+    /** @param elements the number of tokens per shard, a multiple of the block length */
     public Packer(long elements, Shards shards) {
         this(elements, shards, 0, 0);
     }
@@ -54,7 +54,7 @@ public final class Packer {
         pass(ids, from, ids.length);
     }
 
-    /** Ends the packing: does with the shard that is not sealed yet what the rule decides. */
+    /** Ends the packing, and applies the rule to the unsealed last shard. */
     public RemainderRule.Decision finish(RemainderRule rule, boolean stopped) {
         RemainderRule.Decision decision = rule.decide(used, elements, stopped);
         if (decision.writeRemainder()) {

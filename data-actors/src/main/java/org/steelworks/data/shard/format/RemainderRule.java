@@ -1,22 +1,27 @@
 package org.steelworks.data.shard.format;
 
-/** What becomes of the last shard, which is filled in part or not at all. */
+/** How the last shard is handled when it is partly filled or empty. */
 public enum RemainderRule {
-    /** Written once, padded: nothing is lost and nothing doubled. */
+    /** Pads the remainder and writes it once. */
     KEEP_ONCE,
-    /** The original with one process: over 5 % it is written and a shard of padding follows; else it is written. */
+    /**
+     * Steel-LLM with one process. The remainder is always written. If it fills over 5% of a shard, a padding-only shard
+     * follows.
+     */
     ORIGINAL_SINGLE,
-    /** The original with several processes: over 5 % it is written, else it is discarded. */
+    /**
+     * Steel-LLM with several processes. The remainder is written if it fills over 5% of a shard, and discarded
+     * otherwise.
+     */
     ORIGINAL_MULTIPLE;
 
     private static final double ORIGINAL_THRESHOLD = 0.05;
 
     /**
-     * The decision.
+     * The action for the last shard, with its reason.
      *
-     * @param writeRemainder write what is there, padded
-     * @param writePadding then write a shard of padding only
-     * @param reason why
+     * @param writeRemainder whether to write the remaining tokens, padded
+     * @param writePadding whether to append a padding-only shard
      */
     public record Decision(boolean writeRemainder, boolean writePadding, String reason) {}
 

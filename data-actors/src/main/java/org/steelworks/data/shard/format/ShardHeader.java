@@ -39,12 +39,13 @@ public record ShardHeader(TokenType type, long elements) {
     }
 
     /**
-     * Reads a header.
+     * Parses a header.
      *
-     * @param bytes the first {@value #BYTES} bytes of the file, fewer where the file is shorter
-     * @param fileBytes length of the file
-     * @param name of the file, for messages
-     * @throws InvalidShard when this is no shard, of another version or type, or of another length than it says
+     * @param bytes the first {@value #BYTES} bytes of the file, or fewer if the file is shorter
+     * @param fileBytes the file's size
+     * @param name the file's name, for error messages
+     * @throws InvalidShard if the file is not a shard, has an unknown version or type, or its size does not match the
+     *     header
      */
     public static ShardHeader decode(ByteBuffer bytes, long fileBytes, String name) throws InvalidShard {
         ByteBuffer header = bytes.duplicate().order(ByteOrder.LITTLE_ENDIAN);
@@ -86,10 +87,10 @@ public record ShardHeader(TokenType type, long elements) {
     }
 
     /**
-     * How many blocks the file holds.
+     * Returns the number of blocks in the file.
      *
-     * @param blockLength tokens of a block, the one that is only a target included
-     * @throws InvalidShard when the file is not a whole number of blocks
+     * @param blockLength the number of tokens per block: the sequence length plus one
+     * @throws InvalidShard if the file does not hold a whole number of blocks
      */
     public long blocks(int blockLength, String name) throws InvalidShard {
         if (elements % blockLength != 0) {

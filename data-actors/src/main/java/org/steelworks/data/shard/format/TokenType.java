@@ -24,7 +24,7 @@ public enum TokenType {
         this.bytes = bytes;
     }
 
-    /** The format's rule for a vocabulary of this size. */
+    /** Returns the type that the format uses for a vocabulary of this size. */
     public static TokenType forVocabulary(int size) {
         return size < SHORT_VOCABULARY ? UINT16 : INT32;
     }
@@ -61,7 +61,9 @@ public enum TokenType {
         }
     }
 
-    /** Reads {@code count} ids that begin at byte {@code at} of a little-endian buffer; ids beyond 32 bits overflow. */
+    /**
+     * Reads {@code count} IDs from byte {@code at} of a little-endian buffer. Throws if an ID does not fit in an int.
+     */
     public void get(ByteBuffer from, int at, int[] into, int offset, int count) {
         switch (this) {
             case UINT8 -> {

@@ -1,2 +1,2 @@
-/** Steel-LLM's packed token files: their bytes, and how token ids fill them. Pure. */
+/** The byte layout of Steel-LLM's packed token files, and the rules for filling them. No I/O. */
 package org.steelworks.data.shard.format;

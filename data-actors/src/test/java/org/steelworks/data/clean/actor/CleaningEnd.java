@@ -10,11 +10,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.steelworks.data.clean.flow.PrepareReport;
 
-/** How a cleaning ended, and what it left. */
+/** Reads the outcome and output files of a preprocessing job. */
 final class CleaningEnd {
     private CleaningEnd() {}
 
-    /** Waits for the report, or throws what the cleaning failed with. */
+    /** Waits for the report, or throws the job's failure. */
     static PrepareReport of(PrepareRun run) throws Exception {
         try {
             return run.report().toCompletableFuture().get(60, TimeUnit.SECONDS);
@@ -23,7 +23,7 @@ final class CleaningEnd {
         }
     }
 
-    /** Contents of the result by name; the report, which has times, and the lock left out. */
+    /** Returns the contents of the output files by name, except for the lock and the report, which contains timings. */
     static Map<String, String> files(Path out) throws IOException {
         Map<String, String> files = new TreeMap<>();
         try (Stream<Path> all = Files.list(out)) {

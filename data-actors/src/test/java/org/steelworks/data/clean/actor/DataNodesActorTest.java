@@ -46,7 +46,7 @@ import org.steelworks.data.read.unit.DurableStore;
 import org.steelworks.data.read.unit.UnitFolder;
 import org.steelworks.data.read.unit.UnitTally;
 
-/** A cleaning on data nodes: hosts and probes in the place of hosts are found through the receptionist as in a cluster. */
+/** Tests preprocessing on data nodes. Real and fake hosts are discovered through the receptionist, as in a cluster. */
 @InterruptAfter(120)
 class DataNodesActorTest {
     private static final Duration WAIT = Duration.ofSeconds(20);
@@ -129,7 +129,7 @@ class DataNodesActorTest {
         return kit.spawn(UnitHost.create(threads));
     }
 
-    /** A host whose every word the test says. */
+    /** Registers a test probe as a host. */
     private TestProbe<UnitHost.Command> puppet() {
         TestProbe<UnitHost.Command> probe = kit.createTestProbe(UnitHost.Command.class);
         TestProbe<Receptionist.Registered> registered = kit.createTestProbe(Receptionist.Registered.class);
@@ -167,7 +167,7 @@ class DataNodesActorTest {
         paused.stop();
         Awaitility.await().atMost(WAIT).until(() -> moved() >= 2);
 
-        // it works on, and reports, although its units are given to another
+        // The lost node keeps working and reporting after its units were reassigned.
         attempt(first.order());
         first.replyTo().tell(new UnitReport.Failed(first.order().attempt(), "from the grave"));
         host(2);
@@ -187,7 +187,7 @@ class DataNodesActorTest {
                 .count();
     }
 
-    /** Does a unit as a node does that knows nothing of what happened since. */
+    /** Processes a unit without checking that the order is still current. */
     private UnitTally attempt(UnitOrder order) {
         var cleaning = Executors.newSingleThreadExecutor();
         try {
@@ -232,7 +232,7 @@ class DataNodesActorTest {
         assertThat(result("out")).isEqualTo(whole());
     }
 
-    /** A host that says the same of every unit. */
+    /** Registers a host that answers every order with the given function. */
     private void answering(Function<String, UnitReport> answer) {
         ActorRef<UnitHost.Command> host = kit.spawn(Behaviors.receive(UnitHost.Command.class)
                 .onMessage(UnitHost.Do.class, order -> {
@@ -281,7 +281,7 @@ class DataNodesActorTest {
         TestProbe<UnitHost.Command> puppet = puppet();
         PrepareRun run = onNodes("out");
         UnitOrder order = order(puppet).order();
-        // so that the host gets no orders but those of the test
+        // Stop the run, so that the host receives only the test's orders.
         run.stop();
         assertThatThrownBy(() -> CleaningEnd.of(run)).hasMessageContaining("was stopped");
         ActorRef<UnitHost.Command> host = host(1);

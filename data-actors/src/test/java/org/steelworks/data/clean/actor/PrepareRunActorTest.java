@@ -67,7 +67,7 @@ class PrepareRunActorTest {
 
     private Path raw;
 
-    /** Changes texts, and fails on one that says so. */
+    /** Converts to upper case, and throws on a text that contains "poison". */
     private record UpperCase() implements Mapper {
         @Override
         public String name() {
@@ -117,7 +117,7 @@ class PrepareRunActorTest {
         }
     }
 
-    /** A disk that stops working for good after a number of operations: what a killed process leaves behind. */
+    /** A store that fails permanently after a number of operations, to simulate a killed process. */
     private static final class DyingStore implements UnitStore {
         private final UnitStore disk = new DurableStore();
         private final AtomicInteger left;
@@ -407,7 +407,7 @@ class PrepareRunActorTest {
         List<String> all = Files.readAllLines(temp.resolve("all/trace.jsonl"));
         List<String> sample = Files.readAllLines(temp.resolve("sample/trace.jsonl"));
         assertThat(sample).hasSize(25);
-        // lines of the whole trace in their order, and not its beginning
+        // The sample is a subsequence of the full trace, but not a prefix.
         assertThat(all.stream().filter(sample::contains)).isEqualTo(sample);
         assertThat(sample).isNotEqualTo(all.subList(0, 25));
         run(spec("again", 3, 500).withTraceOf(25));
@@ -536,7 +536,7 @@ class PrepareRunActorTest {
         assertThat(run(withLanguages(input, "out"), new DyingStore(0)).total().kept())
                 .as("the same model: nothing is done again")
                 .isPositive();
-        // one of the same length, said to be as old as the first
+        // A different model with the same size and modification time.
         exchange(model, "parts-11.bin");
         assertThatThrownBy(() -> run(withLanguages(input, "out"), new DyingStore(9)))
                 .isInstanceOf(PrepareFailure.class);
@@ -574,7 +574,7 @@ class PrepareRunActorTest {
         assertThat(result("out")).isEqualTo(result("fresh"));
     }
 
-    /** Another file under the same name, said to be as old. */
+    /** Replaces the model file and preserves its modification time. */
     private static void exchange(Path model, String with) {
         try {
             FileTime time = Files.getLastModifiedTime(model);
@@ -659,7 +659,7 @@ class PrepareRunActorTest {
 
         assertThat(report.total().quarantined()).isEqualTo(2 + 1);
         assertThat(report.total().documents()).isEqualTo(3 + 1);
-        // batches behind the defect may have been cleaned, and count for nothing
+        // Batches after the bad record may have been cleaned, but are not counted.
         assertThat(report.sets().stream()
                         .mapToLong(set -> set.tally().operators().get(0).in())
                         .sum())

@@ -19,7 +19,7 @@ import org.steelworks.data.clean.Likeness;
 import org.steelworks.data.clean.dedup.Comparison;
 import org.steelworks.data.clean.dedup.SimHashDeduplicator;
 
-/** SimHashes and decisions of Data-Juicer, of both ways to count shingles. */
+/** Compares SimHashes and decisions with Data-Juicer's, with and without the last shingle. */
 @Tag("goldens")
 final class DuplicateGoldenTest {
     private static final ObjectMapper JSON = new ObjectMapper();

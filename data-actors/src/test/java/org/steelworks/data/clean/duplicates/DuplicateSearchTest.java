@@ -34,7 +34,7 @@ final class DuplicateSearchTest {
     @TempDir
     private Path folder;
 
-    /** A text is its signature: hexadecimal longs. */
+    /** Parses a text of hexadecimal longs as its signature. */
     private record Literal(int longs, Likeness likeness) implements Deduplicator {
         @Override
         public int signatureLongs(long first) {
@@ -70,13 +70,13 @@ final class DuplicateSearchTest {
             hashes.add(hash);
         }
         List<String> texts = hashes.stream().map(Long::toHexString).toList();
-        // a memory of ten records makes many runs to merge
+        // A buffer of ten records forces a merge of many runs.
         List<Boolean> kept = Searches.kept(texts, List.of(new Literal(1, near)), folder, 20);
         assertThat(kept).isEqualTo(firstOfEach(hashes, near.distance()));
         assertThat(kept).contains(true, false);
     }
 
-    /** Of each set of hashes that hang together the first. */
+    /** Marks the first hash of each connected component, by brute force. */
     private static List<Boolean> firstOfEach(List<Long> hashes, int distance) {
         int[] set = new int[hashes.size()];
         List<Boolean> kept = new ArrayList<>();
@@ -113,7 +113,7 @@ final class DuplicateSearchTest {
         for (int i = 0; i < 120; i++) {
             StringBuilder text = new StringBuilder();
             for (int part = 0; part < longs; part++) {
-                // few bits and few values, so that most are alike over several others
+                // Use few base values and one flipped bit, so that most documents match transitively.
                 long value = 0x0123456789ABCDEFL * random.nextInt(12) ^ 1L << random.nextInt(64);
                 text.append(part == 0 ? "" : " ").append(Long.toHexString(part % 2 == 0 ? value : 5));
             }
@@ -145,7 +145,7 @@ final class DuplicateSearchTest {
         }
     }
 
-    /** Of each document the first among those that hang together with it. */
+    /** Returns the first member of each document's connected component. */
     private static int[] firstAlike(List<String> texts, Literal literal) {
         int[] first = new int[texts.size()];
         for (int i = 0; i < first.length; i++) {
@@ -189,7 +189,7 @@ final class DuplicateSearchTest {
 
     @Test
     void shouldJoinDocumentsOverSharedBands() throws Exception {
-        // 0 and 2 share the first band, 2 and 3 the second: all three are alike
+        // Documents 0 and 2 share the first band, and 2 and 3 the second, so all three form a cluster.
         List<String> texts = List.of("1 1 2 2", "3 3 1 1", "1 1 5 5", "7 7 5 5", "2 2 1 9");
         List<Deduplicator> bands = List.of(new Literal(4, new Likeness.AnyPairEqual()));
         assertThat(Searches.kept(texts, bands, folder, 8)).containsExactly(true, true, false, false, true);
@@ -228,7 +228,7 @@ final class DuplicateSearchTest {
                 List.of(new Literal(1, new Likeness.Equal()), new Literal(1, new Likeness.Near(2, 1)));
         List<Path> files = List.of(folder.resolve("signatures"));
         try (OutputStream out = Files.newOutputStream(files.get(0))) {
-            // the second document goes first; it would have joined the other two
+            // The first deduplicator drops the second document, which would otherwise link the other two.
             for (long[] parts : new long[][] {{7, 0b000}, {7, 0b001}, {9, 0b011}}) {
                 out.write(Signatures.record(0, List.of(parts)));
             }

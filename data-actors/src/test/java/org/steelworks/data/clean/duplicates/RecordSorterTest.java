@@ -20,7 +20,7 @@ class RecordSorterTest {
     @TempDir
     private Path folder;
 
-    /** First longs of few values, so that the later ones decide; memories of one record, of a part, and of all. */
+    /** The first column has few values, so later columns break ties. The buffers hold one record, some or all. */
     @ParameterizedTest
     @CsvSource({
         "0, 3, 1000000",
@@ -43,7 +43,7 @@ class RecordSorterTest {
         });
     }
 
-    /** What a search has: numbers of documents that rise, behind hashes of which a mask leaves some bits. */
+    /** Uses records like those of a search: a masked hash followed by an increasing document number. */
     @ParameterizedTest
     @ValueSource(
             longs = {
@@ -64,7 +64,7 @@ class RecordSorterTest {
         }
     }
 
-    /** Last longs that rise but for one are still sorted. */
+    /** One record out of order must disable the shortcut for a presorted last column. */
     @ParameterizedTest
     @ValueSource(ints = {1, 500, 999})
     void oneRecordOutOfOrderIsPutInPlace(int at) throws IOException {

@@ -15,7 +15,7 @@ import org.steelworks.data.clean.Deduplicator;
 final class Searches {
     private Searches() {}
 
-    /** Which texts stay, for any number of tasks; their signatures lie in two files. */
+    /** Returns which texts are kept, and checks that the number of tasks does not matter. Uses two signature files. */
     static List<Boolean> kept(List<String> texts, List<Deduplicator> deduplicators, Path folder, int memoryLongs)
             throws IOException {
         List<Boolean> kept = kept(texts, deduplicators, folder, memoryLongs, 1);
@@ -45,7 +45,10 @@ final class Searches {
         }
     }
 
-    /** A search with up to so many tasks in each stage, in a new folder. The last file should hold the remaining documents. */
+    /**
+     * Creates a search in a new folder, with up to {@code tasks} tasks per stage. The last file should hold the
+     * remaining documents.
+     */
     static DuplicateSearch search(
             List<Path> files,
             long[] partEnds,
@@ -92,7 +95,7 @@ final class Searches {
         return search.result();
     }
 
-    /** A file of the texts' signatures; a text's index is its place among them. */
+    /** Writes a signature file, using each text's list position as its index. */
     static Path write(Path file, List<String> texts, List<Deduplicator> deduplicators) throws IOException {
         try (OutputStream out = new BufferedOutputStream(Files.newOutputStream(file))) {
             for (int i = 0; i < texts.size(); i++) {

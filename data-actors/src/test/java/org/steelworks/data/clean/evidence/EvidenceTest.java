@@ -73,7 +73,7 @@ final class EvidenceTest {
                 .containsExactly(20.0, 16.0, 10.0, 21.0, 9.0, 2.0);
         assertThat(evidence.moved(7).operators().get(0).examples().get(0).index())
                 .isEqualTo(7);
-        // what the second filter did not see is not in its distribution
+        // The second filter's histogram excludes documents that the first one dropped.
         assertThat(evidence.operators().get(2).bins().values().stream()
                         .mapToLong(Long::longValue)
                         .sum())

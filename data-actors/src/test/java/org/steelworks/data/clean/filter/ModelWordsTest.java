@@ -14,7 +14,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.steelworks.text.PerplexityCases;
 import org.steelworks.text.piece.SentencePieces;
 
-/** Words that a SentencePiece model finds, against Data-Juicer's functions ({@code tools/make_word_cases.py}). */
+/** Compares SentencePiece word statistics with Data-Juicer's ({@code tools/make_word_cases.py}). */
 final class ModelWordsTest {
     @ParameterizedTest
     @ValueSource(strings = {"unigram", "unigram-bytes", "unigram-plain", "bpe", "bpe-suffix"})

@@ -9,7 +9,7 @@ import org.steelworks.data.clean.Verdict;
 
 final class PerplexityFilterTest {
 
-    /** Python's {@code round(x, 1)}: of the decimals, only those with a 5 in a sum of halves and quarters are ties. */
+    /** Matches Python's {@code round(x, 1)}, where only exactly representable values such as 1.25 are ties. */
     @ParameterizedTest
     @CsvSource({
         "1.25, 1.2",

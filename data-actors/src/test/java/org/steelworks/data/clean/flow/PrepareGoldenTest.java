@@ -20,7 +20,7 @@ import org.steelworks.data.clean.recipe.OperatorRecipeReader;
 import org.steelworks.data.clean.recipe.OperatorRegistry;
 import org.steelworks.data.read.format.RawFormat;
 
-/** Whole recipes over the reference's inputs: decisions, operators that dropped, statistics and texts of Data-Juicer. */
+/** Runs whole recipes on the golden inputs, and compares decisions, statistics and texts with Data-Juicer's. */
 @Tag("goldens")
 final class PrepareGoldenTest {
     private static final ActorTestKit KIT = ActorTestKit.create();

@@ -23,9 +23,9 @@ class ReportPageTest {
 
     @Test
     void shouldNotCutACharacterInTwo() {
-        // both begin with the same half
+        // Same high surrogate.
         assertThat(ChangedText.after("\uD83D\uDE00", "\uD83D\uDE01")).isEqualTo("<ins>\uD83D\uDE01</ins>");
-        // both end with the same half
+        // Same low surrogate.
         assertThat(ChangedText.after("\uD83C\uDE00", "\uD83D\uDE00")).isEqualTo("<ins>\uD83D\uDE00</ins>");
     }
 

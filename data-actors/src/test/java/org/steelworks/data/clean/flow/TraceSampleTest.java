@@ -26,7 +26,7 @@ final class TraceSampleTest {
                 least.pollLast();
             }
             assertThat(takes).isEqualTo(least.contains(hash));
-            // what is left out early must not be wanted later
+            // The early check must not reject a hash that belongs in the sample.
             assertThat(may).isEqualTo(takes);
             if (takes) {
                 taken.add(hash);

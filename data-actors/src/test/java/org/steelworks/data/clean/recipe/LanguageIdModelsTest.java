@@ -111,14 +111,14 @@ final class LanguageIdModelsTest {
         assertThat(read("{fasttext_model: ./own.bin}").digest()).isNotEqualTo(first);
 
         byte[] model = Files.readAllBytes(folder.resolve("own.bin"));
-        // a byte of the matrix: same length, and whoever copies files can give it the same time
+        // Flip a bit in the matrix. The size stays the same, and a copy could also preserve the modification time.
         model[model.length - 1] ^= 1;
         Files.write(folder.resolve("own.bin"), model);
 
         assertThat(read("{fasttext_model: own.bin}").digest()).isNotEqualTo(first);
     }
 
-    /** One that the model takes for that language. */
+    /** Returns a text that the model classifies as this language. */
     private static String text(String language) {
         return FastTextCases.of("filter").stream()
                 .filter(given -> language.equals(given.label()))

@@ -51,7 +51,7 @@ class ReadModelTest {
     void shouldSayWhatChangedAndWhatToDo() throws Exception {
         ReadModel model = read();
 
-        // file systems round times, so the first one may be too early to be seen
+        // File timestamps are coarse, so the first write may go undetected.
         Awaitility.await().until(() -> {
             write("model.bin", "WEIGHTS");
             return model.change().isPresent();

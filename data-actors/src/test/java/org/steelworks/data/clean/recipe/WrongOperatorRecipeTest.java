@@ -12,10 +12,10 @@ import org.steelworks.core.testkit.Fuzzed;
 import org.steelworks.core.testkit.SeedExtension;
 import org.steelworks.core.testkit.WrongInputs;
 
-/** A list of operators with any fault is refused as one. */
+/** Fuzzes the recipe reader, which may only fail with an {@link OperatorRecipeException}. */
 @ExtendWith(SeedExtension.class)
 class WrongOperatorRecipeTest implements Fuzzed {
-    /** What 2,000 operators take, which 64 KiB can name. */
+    /** Enough for the 2,000 operators that fit in a recipe of 64 KiB. */
     private static final long MOST_MEMORY = 1L << 30;
 
     private static final String RECIPE =

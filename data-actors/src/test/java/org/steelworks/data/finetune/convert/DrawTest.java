@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Sizes are those that the original tells of its files; draws are Python 3.11's. */
+/** The sizes are those that Steel-LLM reports. The expected samples come from Python 3.11. */
 class DrawTest {
     private static List<Draw.Part> parts(Draw draw, int examples) {
         return draw.parts(List.of(new Draw.Read("", 0, examples)));

@@ -6,7 +6,7 @@ import java.nio.file.Path;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Names as the sets' makers and hubs have them. */
+/** Uses the file names of the upstream releases and of dataset hubs. */
 class SourceOrderTest {
     @ParameterizedTest
     @CsvSource({

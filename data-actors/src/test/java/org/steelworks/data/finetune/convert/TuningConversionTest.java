@@ -20,7 +20,7 @@ import org.steelworks.data.clean.flow.PrepareFailure;
 import org.steelworks.data.read.record.ReadingRules;
 import org.steelworks.text.encoding.Encoding;
 
-/** Invented records in the layout of each set; expected lines are those that the original's rules give by hand. */
+/** Converts synthetic records in each dataset's layout. The expected lines were derived from Steel-LLM's rules. */
 class TuningConversionTest {
     private static final String CHOICE =
             "The following is a multiple-choice question. Please choose the most suitable one"
@@ -132,7 +132,9 @@ class TuningConversionTest {
                 .contains("\"source\":\"ruozhiba_qa.json\",\"line\":2,\"reason\":\"key \\\"output\\\" is missing\"");
     }
 
-    /** 70 of 340 of ten are two: Python 3.11 draws {@code random.seed(666); random.sample(range(10), 2)} = 7, 6. */
+    /**
+     * 70/340 of ten examples is two. In Python 3.11, {@code random.seed(666); random.sample(range(10), 2)} gives 7, 6.
+     */
     @Test
     void codeFeedbackIsSampled() throws IOException {
         List<String> lines = new ArrayList<>();

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.core.example.MarkedToken;
 import org.steelworks.text.Goldens;
 
-/** Ids and labels as LLaMA-Factory makes them of the same conversations. */
+/** Compares token IDs and labels with LLaMA-Factory's. */
 @Tag("goldens")
 class ExampleGoldenTest {
     @TempDir

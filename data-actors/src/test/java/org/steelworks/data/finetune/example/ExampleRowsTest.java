@@ -222,7 +222,7 @@ class ExampleRowsTest {
         assertThat(requests.text(rows("train-1", requests.length + 1).get(0))).endsWith("[Two.<|im_end|>\n]");
     }
 
-    /** A copy of the project's tokenizer with other words in its files. */
+    /** Copies the project's tokenizer, replacing a string in its files. */
     private Path tokenizer(String words, String others) throws IOException {
         Path copy = Files.createDirectory(folder.resolve("tokenizer"));
         boolean changed = false;

@@ -19,7 +19,7 @@ import org.steelworks.core.spec.RunKind;
 import org.steelworks.core.spec.Thinking;
 import org.steelworks.text.tokens.Tokenizer;
 
-/** A recipe's data section, as tests vary it. */
+/** A mutable builder of a recipe's data section, for tests. */
 final class Requests {
     /** The tokenizer that comes with the project. */
     static final Path TOKENIZER = Path.of("src/main/resources/quickstart/tokenizer");
@@ -80,7 +80,7 @@ final class Requests {
         template = "model";
     }
 
-    /** All examples that a file gives. */
+    /** Encodes all examples of the files. */
     List<ExampleView.Shown> shown(Path... train) throws IOException {
         List<ExampleView.Shown> shown = new ArrayList<>();
         try (Tokenizer open = Tokenizer.open(tokenizer)) {
@@ -89,7 +89,7 @@ final class Requests {
         return shown;
     }
 
-    /** The text of a row, with what is learnt in brackets. */
+    /** Decodes a row, with brackets around the tokens that have a loss. */
     String text(int[] row) throws IOException {
         try (Tokenizer open = Tokenizer.open(tokenizer)) {
             return text(open, row);

@@ -30,7 +30,7 @@ class TemplateCoderTest {
 
     private final Requests requests = new Requests();
 
-    /** Mistral's kind of format, which trims what is said and has no token in front of an answer. */
+    /** A Mistral-style format, which trims the content and has no token before an answer. */
     @Test
     void shouldLearnWhatTheTemplateMakesOfAnswersWithTheirEnd() throws IOException {
         assertThat(text("{% for m in messages %}{% if m.role == 'user' %}[INST] {{ m.content }} [/INST]"
@@ -38,7 +38,7 @@ class TemplateCoderTest {
                 .isEqualTo("[INST] One? [/INST]{ Two.<|im_end|>}[INST] a<|im_end|>b [/INST]{ Three.<|im_end|>}");
     }
 
-    /** A model that thinks first says so itself; of earlier answers it sees no thoughts. */
+    /** The model generates the reasoning block itself, and earlier answers are rendered without one. */
     @Test
     void shouldLearnWhatTheTemplatePutsInFrontOfAnAnswer() throws IOException {
         assertThat(text("{% for m in messages %}<|im_start|>{{ m.role }}\n"

@@ -20,7 +20,9 @@ class FieldRuleTest {
                 .isEqualTo(new FieldRule.Text("1+1=?1234标准答案：B解析：相加"));
     }
 
-    /** Whether the original passes over the row or its process ends there, from its code. */
+    /**
+     * The last column is true if Steel-LLM aborts on the row and false if it skips it, according to its source code.
+     */
     @ParameterizedTest
     @CsvSource(
             delimiter = '|',

@@ -42,7 +42,7 @@ class RowFileTest {
 
     private RowFile file;
 
-    /** Rows as JSON with single quotes, and problems with their places. */
+    /** Returns the rows as single-quoted JSON, and errors with their locations. */
     private List<String> rows(Path path) throws IOException {
         file = RowFile.of(path, TableLayout.ofTexts(List.of()));
         List<String> rows = new ArrayList<>();

@@ -91,7 +91,7 @@ class UnitTrackerTest {
         return one == null ? IntStream.range(0, 300) : IntStream.of(one);
     }
 
-    /** Nodes come, refuse, fail, vanish and speak up again after their units were given on, in any order. */
+    /** Nodes join, refuse work, fail, disappear and report on reassigned units, in random order. */
     @ParameterizedTest
     @MethodSource("seeds")
     void shouldDoEachUnitOnceWhateverNodesDo(int seed) {

@@ -8,7 +8,7 @@ import java.util.HexFormat;
 import org.junit.jupiter.api.Test;
 
 class ShardHeaderTest {
-    /** From a file that the original program wrote: 520 tokens of 32 bits. */
+    /** The header of a shard written by Steel-LLM, with 520 tokens of 32 bits. */
     private static final String ORIGINAL = "4c4954504b44530100000000000000040802000000000000";
 
     @Test

@@ -1,14 +1,14 @@
 package org.steelworks.text.bpe;
 
 /**
- * A token that is cut out of text before anything else.
+ * A token that is matched in the text before pre-tokenization, like Hugging Face's {@code AddedToken}.
  *
- * @param content its text, not empty
- * @param singleWord only between characters that belong to no word
- * @param leftStrip takes the white space before it along
- * @param rightStrip takes the white space behind it along
- * @param normalized is looked for in normalized text, in its normalized form
- * @param special may be left out of decoded text
+ * @param content its non-empty text
+ * @param singleWord whether it only matches between non-word characters
+ * @param leftStrip whether it consumes the preceding whitespace
+ * @param rightStrip whether it consumes the following whitespace
+ * @param normalized whether its normalized form is matched against the normalized text
+ * @param special whether decoding may skip it
  */
 public record AddedToken(
         int id,

@@ -8,14 +8,14 @@ import java.util.List;
 import org.agrona.collections.Int2IntHashMap;
 
 /**
- * Finds added tokens: the leftmost first, of those the longest. What a token strips, and that a refused match still
- * hides what begins inside it, is as in Hugging Face's library. Immutable, safe for any thread.
+ * Finds added tokens by leftmost-longest matching. Whitespace stripping follows Hugging Face's library. As in that
+ * library, a rejected match still hides tokens that start inside it. Immutable and thread-safe.
  */
 final class AddedTokens {
     private static final int ROOT = 0;
     private static final int NONE = -1;
 
-    /** Takes a text piece by piece. */
+    /** Receives the plain-text ranges and the added tokens, in order. */
     interface Pieces {
         void text(byte[] text, int from, int to);
 
@@ -24,14 +24,14 @@ final class AddedTokens {
 
     private final List<AddedToken> tokens = new ArrayList<>();
     private final boolean[] begins = new boolean[256];
-    /** A trie: 256 times a node plus a byte leads to the next node. */
+    /** The trie's edges, from {@code 256 * node + byte} to the child node. */
     private final Int2IntHashMap children = new Int2IntHashMap(NONE);
     /** The token that ends at a node. */
     private final Int2IntHashMap ends = new Int2IntHashMap(NONE);
 
     private int nodes = 1;
 
-    /** @param inNormalized whether the tokens' normalized form is looked for */
+    /** @param inNormalized whether to match the tokens' normalized form */
     AddedTokens(List<AddedToken> tokens, boolean inNormalized) {
         for (AddedToken token : tokens) {
             byte[] content = token.content().getBytes(StandardCharsets.UTF_8);
@@ -60,7 +60,7 @@ final class AddedTokens {
         return node << 8 | (next & 0xFF);
     }
 
-    /** Hands over the text between two places, cut at the tokens in it. */
+    /** Splits {@code text[from, to)} at the added tokens, and passes the pieces to the callback. */
     void cut(byte[] text, int from, int to, Pieces pieces) {
         int done = from;
         int at = tokens.isEmpty() ? to : from;
@@ -90,7 +90,7 @@ final class AddedTokens {
             if (done < start) {
                 pieces.text(text, done, start);
             }
-            // nothing is left of a token of white space that its neighbour took along
+            // A whitespace token is empty here if the previous token has already stripped it.
             if (start < stop) {
                 pieces.token(token.id());
             }
@@ -101,7 +101,10 @@ final class AddedTokens {
         }
     }
 
-    /** Number of the longest token at a place, and in the lower half where it ends; negative where there is none. */
+    /**
+     * Returns the longest match at {@code from}, with the token index in the high 32 bits and the end offset in the low
+     * 32. Negative if there is no match.
+     */
     private long longest(byte[] text, int from, int to) {
         long found = NONE;
         int node = ROOT;

@@ -1,10 +1,10 @@
 package org.steelworks.text.bpe;
 
 /**
- * A byte-level model, ready for encoding.
+ * The lookup tables of a byte-level BPE model.
  *
- * @param byteIds the token of every byte, {@link Vocabulary#NONE} for one that no text holds
- * @param wholeWords whether a word that is a token becomes that token without merging, {@code ignore_merges}
+ * @param byteIds the token ID of each byte. It may be {@link Vocabulary#NONE} for a byte that valid text never contains
+ * @param wholeWords whether a word in the vocabulary is emitted without merging ({@code ignore_merges})
  */
 record BpeTables(Vocabulary vocabulary, MergeTable merges, int[] byteIds, boolean wholeWords) {
 

@@ -2,7 +2,10 @@ package org.steelworks.text.bpe;
 
 import java.util.Arrays;
 
-/** The 256 characters by which a byte-level vocabulary shows bytes: a printable byte is itself, others follow U+0100. */
+/**
+ * The byte-to-character mapping of byte-level BPE vocabularies. A printable byte maps to itself, and the others map to
+ * consecutive characters from U+0100.
+ */
 public final class ByteAlphabet {
     private static final int BEYOND_BYTES = 256;
     private static final char[] CHARACTERS = new char[256];
@@ -20,17 +23,17 @@ public final class ByteAlphabet {
 
     private ByteAlphabet() {}
 
-    /** Whether valid UTF-8 may hold a byte; vocabularies made from text alone leave out the others. */
+    /** Whether the byte can occur in valid UTF-8. Vocabularies trained only on text omit the other bytes. */
     static boolean isInText(int value) {
         return value != 0xC0 && value != 0xC1 && value < 0xF5;
     }
 
-    /** The character that shows a byte. */
+    /** The character that represents a byte. */
     public static char character(byte value) {
         return CHARACTERS[value & 0xFF];
     }
 
-    /** The byte that a character shows, or -1. */
+    /** The byte that a character represents, or -1. */
     public static int value(int codePoint) {
         return codePoint < BYTES.length ? BYTES[codePoint] : -1;
     }

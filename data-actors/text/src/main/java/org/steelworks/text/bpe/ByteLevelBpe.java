@@ -10,37 +10,38 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import org.agrona.collections.IntArrayList;
 
 /**
- * A byte-level byte-pair encoder: gives the ids that Hugging Face tokenizers gives. Time is linear in a text, for a word
- * times the logarithm of its length. Safe for any number of threads; holds scratch memory for as many as call at once.
+ * A byte-level BPE tokenizer that produces the same IDs as Hugging Face tokenizers. It takes time linear in the number
+ * of words, and O(n log n) for a word of length n. Thread-safe: it pools one set of scratch buffers per concurrent
+ * caller.
  */
 public final class ByteLevelBpe {
-    /** Ids are below this. */
+    /** The exclusive upper bound of token IDs. */
     public static final int MAX_IDS = MergeTable.MAX_IDS;
 
-    /** The most pairs that fit. */
+    /** The maximum number of merges. */
     public static final int MAX_MERGES = MergeTable.MAX_MERGES;
 
-    /** A larger list of ids is not kept for the next text. */
+    /** An ID buffer that grows beyond this capacity is not reused. */
     private static final int KEPT_IDS = 1 << 16;
 
-    /** Where a space is put in front of text that begins with none. */
+    /** Where to prepend a space to text that does not start with one. */
     public enum PrefixSpace {
         NOWHERE,
-        /** At the beginning, and behind each added token. */
+        /** At the start of the text, and after each added token. */
         BEFORE_TEXT,
         /** Before every word. */
         BEFORE_WORD
     }
 
     /**
-     * What happens to a text around the merging.
+     * The normalization and pre-tokenization options.
      *
-     * @param composes whether text is brought into Unicode's composed form
-     * @param wholeWords whether a word that is a token becomes that token without merging
+     * @param composes whether to normalize the text to NFC
+     * @param wholeWords whether a word in the vocabulary is emitted without merging
      */
     public record Steps(boolean composes, WordSplit split, PrefixSpace prefixSpace, boolean wholeWords) {}
 
-    /** Added tokens that are looked for before text is normalized, and behind that. */
+    /** The matchers for added tokens, applied before and after normalization. */
     private record Search(AddedTokens asWritten, AddedTokens normalized) {
         static Search of(List<AddedToken> added, boolean composes) {
             return new Search(
@@ -59,12 +60,13 @@ public final class ByteLevelBpe {
     private final Queue<Run> idle = new ConcurrentLinkedQueue<>();
 
     /**
-     * Prepares a tokenizer.
+     * Builds a tokenizer.
      *
-     * @param vocabulary tokens of the model, each with an id of its own below {@link #MAX_IDS}, all bytes of text among them
-     * @param merges at most {@link #MAX_MERGES}, all of them pairs
-     * @param added in the order of the file; their texts are distinct
-     * @throws IllegalArgumentException where a pair is not two tokens of the vocabulary which make a third
+     * @param vocabulary the model's tokens, with distinct IDs below {@link #MAX_IDS}. It must cover every byte of valid
+     *     UTF-8
+     * @param merges at most {@link #MAX_MERGES} well-formed pairs
+     * @param added the added tokens in file order, with distinct texts
+     * @throws IllegalArgumentException if either token of a merge, or their concatenation, is not in the vocabulary
      */
     public ByteLevelBpe(Steps steps, Vocabulary vocabulary, MergeList merges, List<AddedToken> added) {
         this.steps = steps;
@@ -75,7 +77,7 @@ public final class ByteLevelBpe {
         added.forEach(token -> addedById.put(token.id(), token));
     }
 
-    /** Whether each byte that text may hold has its token. */
+    /** Whether the vocabulary has a token for every byte that can occur in valid UTF-8. */
     public static boolean holdsAllBytes(Vocabulary vocabulary) {
         for (int value = 0; value < 256; value++) {
             if (ByteAlphabet.isInText(value)
@@ -86,12 +88,12 @@ public final class ByteLevelBpe {
         return true;
     }
 
-    /** The ids of a text in valid Unicode. */
+    /** Encodes a text, which must be valid Unicode. */
     public int[] encode(String text) {
         return encode(text, all);
     }
 
-    /** The ids of a text in which added tokens are letters like others. */
+    /** Encodes a text, treating added tokens as ordinary characters. */
     public int[] encodeLiterally(String text) {
         return encode(text, none);
     }
@@ -105,9 +107,9 @@ public final class ByteLevelBpe {
     }
 
     /**
-     * The text of ids. Ids that are none are passed over; bytes that are no UTF-8 become U+FFFD.
+     * Decodes token IDs. Unknown IDs are skipped, and invalid UTF-8 becomes U+FFFD.
      *
-     * @param skipSpecial leaves special tokens out
+     * @param skipSpecial whether to omit special tokens
      */
     public String decode(int[] ids, boolean skipSpecial) {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream(4 * ids.length);
@@ -122,7 +124,7 @@ public final class ByteLevelBpe {
         return Utf8.lossy(bytes.toByteArray(), bytes.size());
     }
 
-    /** One text after the other. */
+    /** Reusable scratch state that encodes one text at a time. */
     private final class Run {
         private final WordEncoder words = new WordEncoder(tables);
         private IntArrayList ids = new IntArrayList();

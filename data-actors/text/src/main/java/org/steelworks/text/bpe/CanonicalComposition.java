@@ -7,8 +7,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
 /**
- * Unicode's normalization form C as the tokenizer library has it, which knows the characters of Unicode 9: later ones
- * stay as they are and keep their neighbours apart. Time is n log n whatever the order of combining marks.
+ * NFC normalization that matches Hugging Face tokenizers, which uses Unicode 9. Newer characters are unchanged, and
+ * block the composition of their neighbors. Takes O(n log n) time for any order of combining marks.
  */
 final class CanonicalComposition {
     private static final VersionInfo KNOWN = VersionInfo.getInstance(9);
@@ -21,14 +21,17 @@ final class CanonicalComposition {
     private static final int POINT_BITS = 21;
     private static final int CLASS_SHIFT = 55;
 
-    /** Code points behind their place and that behind their combining class: a stable order of marks is that of numbers. */
+    /**
+     * Each entry packs the combining class, the index and the code point, from high to low bits. Sorting the values
+     * therefore sorts marks stably by class.
+     */
     private long[] points = new long[64];
 
     private int count;
 
     private CanonicalComposition() {}
 
-    /** Whether a text has a character that may compose, come apart or change its place. */
+    /** Whether the text has a character that NFC may compose, decompose or reorder. */
     static boolean concerns(byte[] text, int from, int to) {
         for (int at = from; at < to; at++) {
             if (CharacterClasses.mayCompose(text[at]) && CharacterClasses.composes(Utf8.codePoint(text, at))) {
@@ -38,7 +41,7 @@ final class CanonicalComposition {
         return false;
     }
 
-    /** The composed text. */
+    /** Returns the text in NFC. */
     static byte[] of(byte[] text, int from, int to) {
         if (!concerns(text, from, to)) {
             return Arrays.copyOfRange(text, from, to);
@@ -100,7 +103,7 @@ final class CanonicalComposition {
         for (int i = 0; i < count; i++) {
             int next = codePoint(points[i]);
             int nextClass = combiningClass(points[i]);
-            // a mark between the two keeps them apart unless its class is lower
+            // An intervening mark blocks composition unless its combining class is lower.
             int both = starter != NONE && lastClass < nextClass ? pair(starter, next) : NONE;
             if (both >= 0) {
                 starter = both;

@@ -12,12 +12,12 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * What the split patterns and the normalizer see in a code point. The table is that of Hugging Face's library: classes
- * of Unicode 16, as its regular expressions have them, and composition of Unicode 9. It comes as a resource, because
- * the Java platform has the Unicode of its own version.
+ * The code point properties that pre-tokenization and normalization use. They match Hugging Face tokenizers: Unicode 16
+ * for regex classes and Unicode 9 for composition. The table is a resource, because the JDK's Unicode version varies by
+ * release.
  */
 final class CharacterClasses {
-    /** Neither of the others. */
+    /** Not a letter, number or whitespace. */
     static final int OTHER = 0;
     /** {@code \p{L}}. */
     static final int LETTER = 1;
@@ -34,17 +34,17 @@ final class CharacterClasses {
     private static final int BLOCK_BITS = 7;
     private static final int BLOCK = 1 << BLOCK_BITS;
 
-    /** Where the block of a code point begins in {@link #BLOCKS}; equal blocks are kept once. */
+    /** The offset in {@link #BLOCKS} of each block of code points. Identical blocks are stored once. */
     private static final char[] PLACES = new char[CODE_POINTS >> BLOCK_BITS];
 
     private static final byte[] BLOCKS;
 
-    /** By the first byte of UTF-8: the class of all code points that begin so, or {@link #MIXED}. */
+    /** For each UTF-8 lead byte, the class shared by all code points that start with it, or {@link #MIXED}. */
     private static final byte[] BY_FIRST_BYTE = new byte[256];
 
     private static final byte MIXED = -1;
 
-    /** First bytes of the UTF-8 of code points that compose. */
+    /** The UTF-8 lead bytes of the code points that NFC may change. */
     private static final boolean[] COMPOSING_BYTES = new boolean[256];
 
     static {
@@ -73,7 +73,7 @@ final class CharacterClasses {
 
     private CharacterClasses() {}
 
-    /** The class of 4096 code points, or {@link #MIXED}. */
+    /** The class shared by the 4096 code points that start at {@code from}, or {@link #MIXED}. */
     private static byte common(int from) {
         byte common = (byte) of(from);
         for (int codePoint = from; codePoint < from + 0x1000; codePoint++) {
@@ -109,7 +109,9 @@ final class CharacterClasses {
         return BLOCKS[PLACES[codePoint >> BLOCK_BITS] + (codePoint & BLOCK - 1)];
     }
 
-    /** Lines of a class, the first and the last code point: {@code L 41 5A}. */
+    /**
+     * Loads the resource. Each line has a class and the first and last code point of a range, such as {@code L 41 5A}.
+     */
     private static byte[] read() {
         byte[] all = new byte[CODE_POINTS];
         try (InputStream in = CharacterClasses.class.getResourceAsStream(RESOURCE)) {

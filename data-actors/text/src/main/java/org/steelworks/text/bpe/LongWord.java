@@ -4,7 +4,7 @@ import java.util.Arrays;
 import org.agrona.collections.IntArrayList;
 
 /**
- * Joins the pairs of a long word with a heap, in time n log n. Its memory is kept for the next word unless it has become
+ * Applies BPE merges to a long word in O(n log n) time, using a heap. The buffers are reused unless they have grown
  * large. Not thread-safe.
  */
 final class LongWord {
@@ -15,10 +15,10 @@ final class LongWord {
     private int[] ids = new int[0];
     private int[] previous = new int[0];
     private int[] next = new int[0];
-    /** The rank of the pair that begins at a place; what is joined away has none. */
+    /** The rank of the pair that starts at each position. Positions removed by a merge have no rank. */
     private int[] ranks = new int[0];
 
-    /** Rank and place of pairs, the lowest in front; entries whose rank is no longer that of their place are stale. */
+    /** A min-heap of packed (rank, position) entries. An entry is stale if its position now has another rank. */
     private long[] heap = new long[0];
 
     private int waiting;
@@ -27,7 +27,7 @@ final class LongWord {
         this.merges = merges;
     }
 
-    /** Appends the ids of the word between two places. */
+    /** Appends the token IDs of the word {@code text[from, to)}. */
     void encode(byte[] text, int from, int to, int[] byteIds, IntArrayList out) {
         int length = to - from;
         if (ids.length < length) {

@@ -2,7 +2,7 @@ package org.steelworks.text.bpe;
 
 import org.agrona.collections.IntArrayList;
 
-/** The pairs of tokens that may be joined, those to be joined first in front. */
+/** The BPE merges in rank order, highest priority first. */
 public final class MergeList {
     private final TextPool texts = new TextPool();
     private final IntArrayList leftBytes = new IntArrayList();
@@ -31,18 +31,21 @@ public final class MergeList {
         allPairs &= left >= 0;
     }
 
-    /** Gives back what was reserved for more pairs. */
+    /** Releases unused capacity. */
     public void trim() {
         texts.trim();
         leftBytes.trimToSize();
     }
 
-    /** How many there are. */
+    /** The number of merges. */
     public int size() {
         return texts.size();
     }
 
-    /** The pair of a rank from 0, as two tokens with a space between, or what stood in place of one. */
+    /**
+     * The merge with this zero-based rank, as two space-separated tokens. A malformed entry is returned as it was
+     * added.
+     */
     public String text(int rank) {
         return texts.text(rank);
     }
@@ -51,7 +54,7 @@ public final class MergeList {
         return texts;
     }
 
-    /** Bytes of the left token, or -1 where no two tokens stood. */
+    /** The UTF-8 length of the left token, or -1 for a malformed entry. */
     int leftBytes(int rank) {
         return leftBytes.getInt(rank);
     }

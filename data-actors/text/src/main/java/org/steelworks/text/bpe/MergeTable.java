@@ -3,7 +3,7 @@ package org.steelworks.text.bpe;
 import java.util.Arrays;
 
 /**
- * Rank and result of every pair of tokens that may be joined. A pair takes one word of a table with open addressing:
+ * The rank and result of every BPE merge. Each pair occupies one 64-bit entry of an open-addressing hash table:
  *
  * <pre>
  * bit 63 .. 43  left id
@@ -11,17 +11,17 @@ import java.util.Arrays;
  * bit 21 ..  0  rank
  * </pre>
  *
- * Immutable, safe for any thread.
+ * Immutable and thread-safe.
  */
 final class MergeTable {
-    /** The rank of what cannot be joined, behind all others. */
+    /** The rank of a pair that cannot be merged. It sorts after all real ranks. */
     static final int NONE = Integer.MAX_VALUE;
 
     private static final int ID_BITS = 21;
     private static final int RANK_BITS = 22;
     private static final int RANK_MASK = (1 << RANK_BITS) - 1;
 
-    /** Ids and pairs below these fit; all bits set is a free word. */
+    /** The exclusive limit on IDs. Neither an ID nor a rank may have all bits set, because that marks a free slot. */
     static final int MAX_IDS = (1 << ID_BITS) - 1;
 
     static final int MAX_MERGES = RANK_MASK;
@@ -33,11 +33,11 @@ final class MergeTable {
 
     private final long[] words;
     private final int shift;
-    /** A bit for some pairs each, set if one of them can be joined: most pairs cannot, and this is near the processor. */
+    /** A single-hash Bloom filter of the mergeable pairs. Most lookups miss, and the filter fits in the CPU cache. */
     private final long[] filter = new long[1 << (FILTER_BITS - 6)];
 
     private final int[] merged;
-    /** The ranks of pairs of single bytes, left byte times 256 plus right byte. */
+    /** The ranks of byte pairs, indexed by {@code 256 * left + right}. */
     private final int[] byteRanks = new int[1 << 16];
 
     private MergeTable(int size) {
@@ -51,8 +51,9 @@ final class MergeTable {
     /**
      * Builds the table.
      *
-     * @param byteIds the token of every byte, {@link Vocabulary#NONE} for one that no text holds
-     * @throws IllegalArgumentException where a pair is not two tokens of the vocabulary which make a third
+     * @param byteIds the token ID of each byte. It may be {@link Vocabulary#NONE} for a byte that valid text never
+     *     contains
+     * @throws IllegalArgumentException if either token of a merge, or their concatenation, is not in the vocabulary
      */
     static MergeTable of(MergeList merges, Vocabulary vocabulary, int[] byteIds) {
         MergeTable table = new MergeTable(merges.size());
@@ -73,7 +74,7 @@ final class MergeTable {
         return table;
     }
 
-    /** Where a pair occurs twice the later rank counts. */
+    /** If a pair occurs twice, the later rank wins. */
     private void put(int left, int right, int rank) {
         long key = key(left, right);
         int bit = (int) ((key * HASH) >>> (Long.SIZE - FILTER_BITS));
@@ -85,7 +86,7 @@ final class MergeTable {
         words[slot] = key << RANK_BITS | rank;
     }
 
-    /** The rank of a pair of ids; the lower one is joined first. {@link #NONE} where they are not joined. */
+    /** The rank of a pair of IDs, or {@link #NONE} if they cannot be merged. Lower ranks are merged first. */
     int rank(int left, int right) {
         long key = key(left, right);
         long hash = key * HASH;
@@ -108,7 +109,7 @@ final class MergeTable {
         return byteRanks[(left & 0xFF) << 8 | (right & 0xFF)];
     }
 
-    /** The id that the pair of a rank becomes. */
+    /** The token ID that the merge with this rank produces. */
     int merged(int rank) {
         return merged[rank];
     }
@@ -117,7 +118,7 @@ final class MergeTable {
         return (long) left << ID_BITS | right;
     }
 
-    /** The ids of one pair after the other. */
+    /** A reusable lookup of the token IDs of one merge. */
     private static final class Pair {
         private final MergeList merges;
         private final Vocabulary vocabulary;

@@ -2,16 +2,16 @@ package org.steelworks.text.bpe;
 
 import java.nio.charset.StandardCharsets;
 
-/** Cuts texts into the words inside which pairs of tokens are merged. */
+/** Pre-tokenization: splits a text into the words within which BPE merges apply. */
 public final class PreTokens {
     private PreTokens() {}
 
-    /** Takes the words of a text, each as a part of its bytes. */
+    /** Receives each word as a range of UTF-8 bytes. */
     public interface Words {
         void accept(byte[] text, int from, int to);
     }
 
-    /** Hands over all words of a text in composed form, one after the other. */
+    /** Normalizes a text to NFC, and passes its words to the callback in order. */
     public static void of(String text, WordSplit split, Words words) {
         byte[] utf8 = text.getBytes(StandardCharsets.UTF_8);
         byte[] composed = CanonicalComposition.concerns(utf8, 0, utf8.length)

@@ -3,13 +3,13 @@ package org.steelworks.text.bpe;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
-/** Many short texts as UTF-8, one behind the other, by number from 0: a fraction of what as many strings take. */
+/** An indexed list of short strings, stored as UTF-8 in one array. It needs far less memory than String objects. */
 public final class TextPool {
     private byte[] bytes = new byte[1 << 10];
     private int[] ends = new int[1 << 7];
     private int size;
 
-    /** Appends a text, returns its number. */
+    /** Appends a string and returns its index. */
     public int add(String text) {
         byte[] utf8 = text.getBytes(StandardCharsets.UTF_8);
         int start = end(size - 1);
@@ -24,12 +24,12 @@ public final class TextPool {
         return size++;
     }
 
-    /** How many there are. */
+    /** The number of strings. */
     public int size() {
         return size;
     }
 
-    /** The text with this number. */
+    /** The string at this index. */
     public String text(int number) {
         int start = start(number);
         return new String(bytes, start, ends[number] - start, StandardCharsets.UTF_8);
@@ -47,7 +47,7 @@ public final class TextPool {
         return number < 0 ? 0 : ends[number];
     }
 
-    /** Gives back what was reserved for more. */
+    /** Releases unused capacity. */
     void trim() {
         bytes = Arrays.copyOf(bytes, end(size - 1));
         ends = Arrays.copyOf(ends, size);

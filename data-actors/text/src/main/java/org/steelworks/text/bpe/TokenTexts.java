@@ -4,10 +4,10 @@ import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
-/** The bytes that tokens stand for, by id. Immutable, safe for any thread. */
+/** Maps token IDs to their decoded bytes. Immutable and thread-safe. */
 final class TokenTexts {
     private final Vocabulary vocabulary;
-    /** By id, {@link Vocabulary#NONE} where there is no token. */
+    /** The vocabulary index of each ID, or {@link Vocabulary#NONE} for an unused ID. */
     private final int[] numbers;
 
     TokenTexts(Vocabulary vocabulary) {
@@ -19,7 +19,7 @@ final class TokenTexts {
         }
     }
 
-    /** Appends the bytes of a token; nothing where the id is none. */
+    /** Appends the bytes of a token. Unknown IDs are ignored. */
     void append(int id, ByteArrayOutputStream into) {
         int number = id < numbers.length ? numbers[id] : Vocabulary.NONE;
         if (number >= 0) {
@@ -27,7 +27,10 @@ final class TokenTexts {
         }
     }
 
-    /** Appends the bytes that a text shows, or the text itself where it has a character that shows none. */
+    /**
+     * Decodes a token from the {@link ByteAlphabet} and appends its bytes. A token with any other character is appended
+     * as UTF-8.
+     */
     static void append(String text, ByteArrayOutputStream into) {
         byte[] shown = new byte[text.length()];
         for (int i = 0; i < shown.length; i++) {

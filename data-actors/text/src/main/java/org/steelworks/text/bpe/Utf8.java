@@ -2,16 +2,16 @@ package org.steelworks.text.bpe;
 
 import java.nio.charset.StandardCharsets;
 
-/** Code points in valid UTF-8. */
+/** Helpers for code points in UTF-8 byte arrays. The input must be valid unless stated otherwise. */
 final class Utf8 {
     private Utf8() {}
 
-    /** Bytes of the code point with this first byte. */
+    /** The length of the sequence that starts with this lead byte. */
     static int length(byte first) {
         return first >= 0 ? 1 : first < (byte) 0xE0 ? 2 : first < (byte) 0xF0 ? 3 : 4;
     }
 
-    /** Bytes of the first {@code units} UTF-16 units of a text. */
+    /** The UTF-8 length of the first {@code units} UTF-16 units of a text. */
     static int bytes(String text, int units) {
         return text.substring(0, units).getBytes(StandardCharsets.UTF_8).length;
     }
@@ -31,7 +31,7 @@ final class Utf8 {
         return (first & 0x07) << 18 | (text[at + 1] & 0x3F) << 12 | (text[at + 2] & 0x3F) << 6 | (text[at + 3] & 0x3F);
     }
 
-    /** Where the code point that ends before {@code end} begins. */
+    /** The start offset of the code point that precedes {@code end}. */
     static int before(byte[] text, int end) {
         int at = end - 1;
         while ((text[at] & 0xC0) == 0x80) {
@@ -50,8 +50,8 @@ final class Utf8 {
     }
 
     /**
-     * The text of bytes that need not be UTF-8: each longest beginning of a code point that is not completed becomes
-     * U+FFFD, and so does each other byte. Unlike Java's own decoder, three for a surrogate in UTF-8.
+     * Decodes possibly invalid UTF-8. Each maximal incomplete sequence and each other invalid byte becomes U+FFFD.
+     * Unlike Java's decoder, it produces three U+FFFD for an encoded surrogate.
      */
     static String lossy(byte[] bytes, int length) {
         StringBuilder text = new StringBuilder(length);
@@ -68,7 +68,7 @@ final class Utf8 {
         return text.toString();
     }
 
-    /** How many bytes from {@code at} on begin a code point; 0 where none begins so. */
+    /** The length of the valid, possibly incomplete sequence at {@code at}, or 0 for an invalid lead byte. */
     private static int valid(byte[] bytes, int at, int to) {
         int first = bytes[at] & 0xFF;
         if (first < 0x80) {
@@ -88,7 +88,7 @@ final class Utf8 {
         return end - at;
     }
 
-    /** Writes a code point, returns the place behind it. */
+    /** Writes a code point and returns the offset after it. */
     static int put(int codePoint, byte[] into, int at) {
         if (codePoint < 0x80) {
             into[at] = (byte) codePoint;

@@ -3,19 +3,19 @@ package org.steelworks.text.bpe;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
-/** Tokens and their ids. Filled by one thread; afterwards safe for any. */
+/** Maps tokens to IDs. One thread fills it, and afterwards any thread may read it. */
 public final class Vocabulary {
-    /** What a text has that is no token. */
+    /** The ID returned for a string that is not a token. */
     public static final int NONE = -1;
 
     private final TextPool texts = new TextPool();
     private int[] ids = new int[1 << 7];
-    /** One more than a token's number, at the place that its text hashes to or behind; 0 is free. */
+    /** A linear-probing hash table of token indices plus one, in which 0 marks a free slot. */
     private int[] slots = new int[1 << 8];
 
     private int largestId = NONE;
 
-    /** Adds a token; one that is there already gets the new id. */
+    /** Adds a token, or replaces the ID of an existing token. */
     public void put(String text, int id) {
         byte[] utf8 = text.getBytes(StandardCharsets.UTF_8);
         int slot = slot(utf8, 0, utf8.length);
@@ -35,13 +35,13 @@ public final class Vocabulary {
         largestId = Math.max(largestId, id);
     }
 
-    /** Gives back what was reserved for more tokens. */
+    /** Releases unused capacity. */
     public void trim() {
         texts.trim();
         ids = Arrays.copyOf(ids, texts.size());
     }
 
-    /** Distinct tokens. */
+    /** The number of distinct tokens. */
     public int size() {
         return texts.size();
     }
@@ -62,12 +62,12 @@ public final class Vocabulary {
         return number < 0 ? NONE : ids[number];
     }
 
-    /** The token of a number from 0 to {@link #size}, in the order of adding. */
+    /** The token at this index, in insertion order. */
     public String text(int number) {
         return texts.text(number);
     }
 
-    /** The id of the token of a number. */
+    /** The ID of the token at this index. */
     public int idOf(int number) {
         return ids[number];
     }
@@ -96,7 +96,7 @@ public final class Vocabulary {
         }
     }
 
-    /** The last multiplication keeps similar tokens, of which there are many, from lying side by side. */
+    /** The final multiplication prevents the many similar tokens from clustering in adjacent slots. */
     private static int hash(byte[] utf8, int from, int to, int capacity) {
         int hash = to - from;
         for (int i = from; i < to; i++) {

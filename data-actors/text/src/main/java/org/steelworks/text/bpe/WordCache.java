@@ -3,25 +3,25 @@ package org.steelworks.text.bpe;
 import org.agrona.collections.IntArrayList;
 
 /**
- * The ids of short words met lately: a fixed number of places, where a word takes that of another one with the same
- * hash. A word is its bytes and their number in two longs, so it is compared whole. Not thread-safe.
+ * A direct-mapped cache of the token IDs of short words. The key holds the word's bytes and length in two longs, so a
+ * hit is always exact. Not thread-safe.
  */
 final class WordCache {
-    /** Longer words are not kept. */
+    /** Words with more bytes are not cached. */
     static final int LONGEST_WORD = 15;
 
     private static final int MOST_IDS = 4;
     private static final int PLACE_BITS = 14;
 
     private final long[] words = new long[2 << PLACE_BITS];
-    /** Up to four ids a place, {@link Vocabulary#NONE} behind the last. */
+    /** Up to four IDs per slot, padded with {@link Vocabulary#NONE}. */
     private final int[] ids = new int[MOST_IDS << PLACE_BITS];
 
     private long low;
     private long high;
     private int place;
 
-    /** Appends the ids of a word if it is known; else the word may be kept by {@link #keep}. */
+    /** On a hit, appends the word's IDs and returns true. After a miss, the caller may call {@link #keep}. */
     boolean find(byte[] text, int from, int to, IntArrayList out) {
         low = 0;
         high = (long) (to - from) << 56;
@@ -45,7 +45,7 @@ final class WordCache {
         return true;
     }
 
-    /** Keeps the ids from {@code first} on as those of the word that was not found just now. */
+    /** Caches the IDs from index {@code first} onward for the word of the latest miss. */
     void keep(IntArrayList out, int first) {
         int count = out.size() - first;
         if (count > MOST_IDS) {

@@ -3,11 +3,11 @@ package org.steelworks.text.bpe;
 import org.agrona.collections.IntArrayList;
 
 /**
- * Words to ids: begins with bytes and joins the pair of lowest rank, the leftmost of equal ones, until none is left.
- * Holds scratch memory; not thread-safe.
+ * Encodes one word with BPE. It starts from the bytes and repeatedly merges the lowest-ranked pair, leftmost on ties.
+ * Not thread-safe, because it holds scratch buffers.
  */
 final class WordEncoder {
-    /** Up to here looking through all pairs for each join is faster than keeping them in order. */
+    /** Up to this many bytes, a linear scan per merge is faster than a heap. */
     private static final int SHORT_WORD = 96;
 
     private final BpeTables tables;
@@ -15,7 +15,7 @@ final class WordEncoder {
     private final WordCache cache = new WordCache();
     private final LongWord longWord;
     private final int[] ids = new int[SHORT_WORD];
-    /** The rank of the pair of an id and the next one. */
+    /** The rank of the pair at positions i and i + 1. */
     private final int[] ranks = new int[SHORT_WORD];
 
     private byte[] shown = new byte[64];
@@ -26,7 +26,7 @@ final class WordEncoder {
         longWord = new LongWord(merges);
     }
 
-    /** Appends the ids of the word between two places; it has at least one byte. */
+    /** Appends the token IDs of the non-empty word {@code text[from, to)}. */
     void encode(byte[] text, int from, int to, IntArrayList out) {
         if (to - from == 1) {
             out.addInt(tables.byteIds()[text[from] & 0xFF]);
@@ -50,7 +50,7 @@ final class WordEncoder {
         }
     }
 
-    /** The token that shows all bytes of the word, or {@link Vocabulary#NONE}. */
+    /** The ID of the token that equals the whole word, or {@link Vocabulary#NONE}. */
     private int whole(byte[] text, int from, int to) {
         if (shown.length < 2 * (to - from)) {
             shown = new byte[4 * (to - from)];
@@ -87,7 +87,7 @@ final class WordEncoder {
         }
     }
 
-    /** The first pair of the lowest rank, or -1 where nothing is left to join. */
+    /** The position of the leftmost lowest-ranked pair, or -1 if no pair can be merged. */
     private int lowest(int count) {
         int at = -1;
         int best = MergeTable.NONE;

@@ -6,15 +6,15 @@ import static org.steelworks.text.bpe.CharacterClasses.OTHER;
 import static org.steelworks.text.bpe.CharacterClasses.SPACE;
 
 /**
- * The regular expressions that cut text into words before pairs are merged, written out by hand. Each cuts every text
- * completely, in time linear in its length.
+ * Direct implementations of the pre-tokenizer regexes that split text into words. Each covers the whole input and runs
+ * in linear time.
  */
 public enum WordSplit {
-    /** GPT-2's, which is also that of the ByteLevel step. */
+    /** The GPT-2 pattern, which the ByteLevel pre-tokenizer also uses. */
     GPT2("'s|'t|'re|'ve|'m|'ll|'d| ?\\p{L}+| ?\\p{N}+| ?[^\\s\\p{L}\\p{N}]+|\\s+(?!\\S)|\\s+", Integer.MAX_VALUE),
-    /** Qwen2's. */
+    /** The Qwen2 pattern. */
     QWEN2(pattern("\\p{N}"), 1),
-    /** Llama 3's: Qwen2's with up to three digits in a word. */
+    /** The Llama 3 pattern. It equals Qwen2's, but allows up to three digits per word. */
     LLAMA3(pattern("\\p{N}{1,3}"), 3);
 
     private static final byte LONG_S_FIRST = (byte) 0xC5;
@@ -33,16 +33,16 @@ public enum WordSplit {
                 + "| ?[^\\s\\p{L}\\p{N}]+[\\r\\n]*|\\s*[\\r\\n]+|\\s+(?!\\S)|\\s+";
     }
 
-    /** The regular expression as {@code tokenizer.json} has it. */
+    /** The regular expression as written in {@code tokenizer.json}. */
     public String pattern() {
         return pattern;
     }
 
     /**
-     * Where the word that begins at {@code from} ends.
+     * Returns the end of the word that starts at {@code from}.
      *
      * @param text valid UTF-8
-     * @param to end of the text that the expression sees, above {@code from}
+     * @param to the end of the input, greater than {@code from}
      */
     int end(byte[] text, int from, int to) {
         return this == GPT2 ? gptEnd(text, from, to) : qwenEnd(text, from, to);
@@ -97,7 +97,10 @@ public enum WordSplit {
         return spaces(text, from, to, true);
     }
 
-    /** An apostrophe and what may follow it; the long s is an s where case does not count. Or -1. */
+    /**
+     * Returns the end of a contraction such as {@code 's}, or -1. When ignoring case, the long s (U+017F) also matches
+     * s.
+     */
     private static int contraction(byte[] text, int from, int to, boolean anyCase) {
         if (from + 1 == to) {
             return -1;
@@ -148,8 +151,9 @@ public enum WordSplit {
     }
 
     /**
-     * White space up to its last line end where there is one and it counts; else all of it at the end of the text, and
-     * all but the last before anything else, which takes that one.
+     * Matches a whitespace run. If {@code lineEndsCount} is set, the match ends after the run's last line break, if
+     * any. Otherwise the last character is left for the next word, unless the run ends the text or has only one
+     * character.
      */
     private static int spaces(byte[] text, int from, int to, boolean lineEndsCount) {
         int end = from;

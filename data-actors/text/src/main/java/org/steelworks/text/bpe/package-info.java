@@ -1,5 +1,5 @@
 /**
- * Byte-level byte-pair encoding: texts to the ids that Hugging Face tokenizers gives, and back. Computes only, knows no
- * file; which tokenizers it may stand for is decided in {@code data.tokens}.
+ * Byte-level BPE encoding and decoding that matches Hugging Face tokenizers. This package reads no tokenizer files.
+ * {@code text.tokens} decides which tokenizers it is used for.
  */
 package org.steelworks.text.bpe;

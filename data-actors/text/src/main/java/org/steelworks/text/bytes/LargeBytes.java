@@ -8,11 +8,11 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 
 /**
- * Little-endian bytes, as many as a file has: a mapped file, read only, or memory of our own. Reading is safe for any
- * thread once all writing is done. A place outside fails with an {@link IndexOutOfBoundsException}.
+ * A little-endian byte buffer with 64-bit offsets, backed by a read-only mapped file or the heap. Reads are thread-safe
+ * once all writes are complete. An invalid offset causes an {@link IndexOutOfBoundsException}.
  */
 public final class LargeBytes {
-    /** One buffer holds less than 2 GiB, so longer ones lie in several. */
+    /** A ByteBuffer holds less than 2 GiB, so the data is split into segments. */
     private static final int SEGMENT_BITS = 30;
 
     private final ByteBuffer[] segments;
@@ -25,12 +25,12 @@ public final class LargeBytes {
         this.size = size;
     }
 
-    /** The file's content, which must not change from now on. */
+    /** Maps a file, which must not change afterwards. */
     public static LargeBytes map(Path file) throws IOException {
         return map(file, SEGMENT_BITS);
     }
 
-    /** @param bits logarithm of a segment's size, at least 3 */
+    /** @param bits the base-2 logarithm of the segment size, at least 3 */
     public static LargeBytes map(Path file, int bits) throws IOException {
         try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ)) {
             return map(channel, 0, channel.size(), bits);
@@ -38,10 +38,10 @@ public final class LargeBytes {
     }
 
     /**
-     * A part of the file's content; places count from its beginning.
+     * Maps a region of a file. Offsets are relative to the region.
      *
-     * @param from any place in the file
-     * @param size at most what is left of the file
+     * @param from the file offset, which need not be aligned
+     * @param size the length, which must not extend past the end of the file
      */
     public static LargeBytes map(Path file, long from, long size) throws IOException {
         try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ)) {
@@ -59,12 +59,12 @@ public final class LargeBytes {
         return new LargeBytes(segments, bits, size);
     }
 
-    /** Zeros on the heap. */
+    /** Allocates a zeroed buffer on the heap. */
     public static LargeBytes allocate(long size) {
         return allocate(size, SEGMENT_BITS);
     }
 
-    /** @param bits logarithm of a segment's size, at least 3 */
+    /** @param bits the base-2 logarithm of the segment size, at least 3 */
     public static LargeBytes allocate(long size, int bits) {
         ByteBuffer[] segments = new ByteBuffer[count(size, bits)];
         for (int i = 0; i < segments.length; i++) {
@@ -79,7 +79,7 @@ public final class LargeBytes {
         return Math.toIntExact((size + (1L << bits) - 1) >>> bits);
     }
 
-    /** How many there are. */
+    /** The size in bytes. */
     public long size() {
         return size;
     }
@@ -98,7 +98,7 @@ public final class LargeBytes {
         return Float.intBitsToFloat(getInt(at));
     }
 
-    /** Eight bytes from any place. */
+    /** Reads a long at any offset, aligned or not. */
     public long getLong(long at) {
         ByteBuffer segment = segments[(int) (at >>> bits)];
         int place = (int) (at & (1L << bits) - 1);
@@ -114,9 +114,9 @@ public final class LargeBytes {
     }
 
     /**
-     * Adds floats to those of an array, one to each.
+     * Adds {@code sums.length} stored floats to {@code sums}, elementwise.
      *
-     * @param at place of the first, a multiple of 4
+     * @param at the offset of the first float, a multiple of 4
      */
     public void addFloats(long at, float[] sums) {
         ByteBuffer segment = segments[(int) (at >>> bits)];

@@ -1,2 +1,2 @@
-/** Bytes of files that are longer than one buffer. */
+/** Byte buffers for files that exceed the size limit of a ByteBuffer. */
 package org.steelworks.text.bytes;

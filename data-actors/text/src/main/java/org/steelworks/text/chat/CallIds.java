@@ -49,7 +49,7 @@ final class CallIds {
         }
     }
 
-    /** What a result may know about its call. An empty field matches any call. */
+    /** Identifies the call that a tool result answers. An empty field matches any call. */
     private record Key(String id, String name) {}
 
     private static final Key ANY = new Key("", "");

@@ -6,8 +6,8 @@ import java.util.Set;
 import java.util.regex.Matcher;
 
 /**
- * Separates the tool calls of an answer from its text while it is generated. The result does not depend on how the answer is cut
- * into pieces. A call that is malformed, incomplete, between reasoning tags or names an unknown function is text. White space next
+ * Separates tool calls from text in a streamed answer. The result does not depend on chunk boundaries. A call is
+ * treated as text if it is malformed, incomplete, inside reasoning tags or names an unknown function. Whitespace next
  * to a call is dropped.
  */
 public final class CallScanner {
@@ -29,11 +29,11 @@ public final class CallScanner {
     private final List<CallSyntax> syntaxes;
     private final int mostCalls;
     private final Listener listener;
-    /** Text that is certain, and not yet passed on. */
+    /** Confirmed text that has not been emitted yet. */
     private final StringBuilder ready = new StringBuilder();
-    /** White space that a call may follow. */
+    /** Buffered whitespace, which is dropped if a call follows. */
     private final StringBuilder blanks = new StringBuilder();
-    /** What may become a call, from its opening tag on. */
+    /** A possible call, buffered from its opening tag. */
     private final StringBuilder held = new StringBuilder();
 
     private State state = State.TEXT;
@@ -52,9 +52,9 @@ public final class CallScanner {
     private int calls;
 
     /**
-     * @param formats in which the model may write calls
-     * @param names of the functions that may be called
-     * @param mostCalls whatever follows that many calls is dropped
+     * @param formats the call formats that the model may use
+     * @param names the names of the callable functions
+     * @param mostCalls the maximum number of calls. All later output is dropped
      */
     public CallScanner(List<CallFormat> formats, Set<String> names, int mostCalls, Listener listener) {
         this.syntaxes =
@@ -67,7 +67,7 @@ public final class CallScanner {
         return calls;
     }
 
-    /** Whether the answer has all the calls that it may have. */
+    /** Whether the maximum number of calls has been reached. */
     public boolean isFull() {
         return calls >= mostCalls;
     }
@@ -81,9 +81,9 @@ public final class CallScanner {
     }
 
     /**
-     * Passes on what was held back.
+     * Ends the answer and emits any buffered text.
      *
-     * @param isComplete whether the answer is whole, so that a reasoning tag that was never closed is ordinary text
+     * @param isComplete whether the answer was not truncated, in which case an unclosed reasoning tag is ordinary text
      */
     public void end(boolean isComplete) {
         ended = true;
@@ -186,7 +186,7 @@ public final class CallScanner {
         listener.call(call.get().name(), call.get().arguments());
     }
 
-    /** Makes text of the start of what is held, and reads the rest again. */
+    /** Emits the first {@code end} buffered characters as text, and rescans the rest. */
     private void releaseUntil(int end) {
         String rest = held.substring(end);
         held.setLength(end);

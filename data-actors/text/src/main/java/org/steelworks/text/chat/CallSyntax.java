@@ -21,11 +21,11 @@ final class CallSyntax {
 
     /** The first call through the brace that opens its JSON object. Group 1 is the name, if that precedes the object. */
     final Pattern first;
-    /** The same for a call that directly follows another. */
+    /** Like {@link #first}, for a call that directly follows another. */
     final Pattern next;
-    /** What follows the JSON object of every call. */
+    /** Matches the text after the JSON object of every call. */
     final Pattern terminator;
-    /** What follows the terminator of the last call. */
+    /** Matches the text after the last call's terminator. */
     final Pattern last;
     /** Whether no tag marks a call. */
     final boolean isBare;
@@ -33,7 +33,7 @@ final class CallSyntax {
     private final boolean isObject;
     private final Set<String> names;
 
-    /** @param names of the functions that may be called */
+    /** @param names the names of the callable functions */
     CallSyntax(CallFormat format, Set<String> names) {
         this.names = names;
         isObject = format.isObject();

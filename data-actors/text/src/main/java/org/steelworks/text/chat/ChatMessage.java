@@ -5,12 +5,12 @@ import java.util.List;
 /**
  * One turn of a conversation.
  *
- * @param role who speaks: system, user, assistant or another name without line breaks
- * @param content what is said, taken literally
- * @param calls functions that an assistant wants to be called
- * @param reasoning what a template gets as {@code reasoning_content}, or empty
- * @param callId the id of the call that a tool's result answers, or empty
- * @param name the function that a tool's result comes from, or empty
+ * @param role system, user, assistant or another name without line breaks
+ * @param content the literal message text
+ * @param calls the assistant's tool calls
+ * @param reasoning the template's {@code reasoning_content}, or empty
+ * @param callId the ID of the call that a tool result answers, or empty
+ * @param name the function that produced a tool result, or empty
  */
 public record ChatMessage(
         String role, String content, List<ToolCall> calls, String reasoning, String callId, String name) {
@@ -28,7 +28,7 @@ public record ChatMessage(
         this(role, content, calls, "", "", "");
     }
 
-    /** A turn that is text alone. */
+    /** A text-only turn. */
     public ChatMessage(String role, String content) {
         this(role, content, List.of());
     }
@@ -51,7 +51,7 @@ public record ChatMessage(
                         .withContent(Reasoning.OPEN + "\n" + reasoning + "\n" + Reasoning.CLOSE + "\n\n" + content);
     }
 
-    /** All that is said, calls included. */
+    /** The content, followed by the tool calls as text. */
     public String text() {
         if (calls.isEmpty()) {
             return content;

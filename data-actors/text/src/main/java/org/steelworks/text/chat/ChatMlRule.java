@@ -9,13 +9,14 @@ import org.steelworks.text.chat.template.value.RefusedConversation;
 import org.steelworks.text.chat.template.value.UnknownConstruct;
 
 /**
- * Decides whether a model's chat template, which is a program, writes the format of {@link ChatTemplate}: by what it makes of
- * a few conversations, whatever its words are.  A template with its own format for tools or reasoning is not plain ChatML.
+ * Detects whether a model's Jinja chat template is equivalent to plain ChatML ({@link ChatTemplate}). It renders a few
+ * probe conversations instead of inspecting the source. A template with its own format for tools or reasoning is not
+ * plain ChatML.
  */
 public final class ChatMlRule {
     private static final ChatMessage USER = new ChatMessage("user", " One,\ntwo ");
     private static final ChatMessage SYSTEM = new ChatMessage("system", " Be brief. ");
-    /** Many templates leave out what a model thought before it answered. */
+    /** Includes a reasoning block, because many templates strip it. */
     private static final ChatMessage ASSISTANT = new ChatMessage("assistant", " <think>\nHm.\n</think>\n\nThree. ");
 
     private static final List<List<ChatMessage>> CONVERSATIONS = List.of(
@@ -27,7 +28,10 @@ public final class ChatMlRule {
 
     private ChatMlRule() {}
 
-    /** The format with the default system message that the template has, or nothing where it writes another one. */
+    /**
+     * Returns the ChatML format with the template's default system message, or empty if the template uses another
+     * format.
+     */
     public static Optional<ChatTemplate> decide(OwnTemplate template) {
         if (template.program().asksForTime()) {
             return Optional.empty();
@@ -63,7 +67,7 @@ public final class ChatMlRule {
         return template.write(conversation, true, OwnTemplate.ANY_DAY).toString();
     }
 
-    /** What the template puts in front of a conversation without system message, or null. */
+    /** Extracts the default system message from a rendered conversation, or returns null if there is none. */
     private static String system(String written) {
         String begin = ChatTemplate.START + "system\n";
         int end = written.indexOf(ChatTemplate.END);

@@ -19,7 +19,10 @@ public final class ChatRenderer {
     private final SpelledTokens tokens;
     private final String endToken;
 
-    /** What the template omits at the end of the last message. Qwen1.5's first template closes it only before a prompt. */
+    /**
+     * The end-of-turn text that the template omits after the last message. Qwen1.5's first template only writes it
+     * before a generation prompt.
+     */
     private final MarkedText closing;
 
     /** @param ordinaryTokens the tokenizer's added tokens that are not special */
@@ -67,12 +70,14 @@ public final class ChatRenderer {
                 new ChatRequest(chatMl.get().withSystem(request.messages(), request.tools()), null, request.options()));
     }
 
-    /** The prompt of the answer to a request. */
+    /** Renders the generation prompt for a request. */
     public MarkedText prompt(ChatRequest request, LocalDateTime now) {
         return template.write(adapt(request), true, now);
     }
 
-    /** An adapted request with the fixed date of training: a prompt, or a conversation that ends with its last message. */
+    /**
+     * Renders an adapted request with the fixed training date, as a generation prompt or as a complete conversation.
+     */
     public MarkedText forTraining(ChatRequest adapted, boolean isPrompt) {
         MarkedText text = template.write(adapted, isPrompt, OwnTemplate.ANY_DAY);
         return isPrompt || closing.length() == 0 ? text : text.plus(closing);

@@ -5,10 +5,10 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * What a chat template renders as the prompt of an answer.
+ * The input of a chat template.
  *
- * @param tools functions that the assistant may call, a JSON array; null if there are none
- * @param options further variables of the template, such as {@code enable_thinking}
+ * @param tools a JSON array of the functions that the assistant may call, or null if there are none
+ * @param options additional template variables, such as {@code enable_thinking}
  */
 public record ChatRequest(List<ChatMessage> messages, JsonNode tools, Map<String, JsonNode> options) {
     public ChatRequest {
@@ -16,7 +16,7 @@ public record ChatRequest(List<ChatMessage> messages, JsonNode tools, Map<String
         options = Map.copyOf(options);
     }
 
-    /** Only messages. */
+    /** A request without tools or options. */
     public ChatRequest(List<ChatMessage> messages) {
         this(messages, null, Map.of());
     }

@@ -5,19 +5,19 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The chat format of Qwen that Steel-LLM uses, ChatML: each message is {@code <|im_start|>role\ncontent<|im_end|>\n}.
+ * ChatML, the Qwen chat format that Steel-LLM uses. Each message is {@code <|im_start|>role\ncontent<|im_end|>\n}.
  *
- * @param system the system message of conversations that do not begin with one, or null where they get none
+ * @param system the default system message, or null to add none
  */
 public record ChatTemplate(String system) {
     /** Begins a message. */
     public static final String START = "<|im_start|>";
     /** Ends a message. */
     public static final String END = "<|im_end|>";
-    /** That of Steel-LLM. */
+    /** ChatML with Steel-LLM's default system message. */
     public static final ChatTemplate STEEL = new ChatTemplate("You are a helpful assistant.");
 
-    /** The conversation as text that ends behind its last message. */
+    /** Renders a conversation without a generation prompt. */
     public String render(List<ChatMessage> messages) {
         StringBuilder text = new StringBuilder();
         for (ChatMessage message : messages.isEmpty() ? messages : withSystem(messages, null)) {
@@ -26,13 +26,13 @@ public record ChatTemplate(String system) {
         return text.toString();
     }
 
-    /** The conversation as text that ends where the assistant begins to speak. */
+    /** Renders a conversation, followed by the assistant's generation prompt. */
     public String prompt(List<ChatMessage> messages) {
         return render(messages) + START + "assistant\n";
     }
 
     /**
-     * The messages with a system message first, in which the functions that may be called are described.
+     * Adds the default system message if needed, and appends the tool descriptions to the system message.
      *
      * @param tools null if there are none
      */

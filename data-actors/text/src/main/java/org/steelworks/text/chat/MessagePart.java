@@ -20,7 +20,7 @@ public enum MessagePart {
     private static final int FIRST = TOOLS + 1;
     private static final int COUNT = values().length;
 
-    /** The mark of this part of the message with an index. */
+    /** The mark of this part in the message at the given index. */
     public char mark(int message) {
         return message < MAX_MESSAGES ? (char) (FIRST + message * COUNT + ordinal()) : MarkedText.MESSAGE;
     }

@@ -12,13 +12,13 @@ import org.steelworks.text.chat.template.value.RefusedConversation;
 import org.steelworks.text.chat.template.value.UnknownConstruct;
 
 /**
- * The chat template that a model brings, given what transformers gives it. Immutable, safe for any thread.
+ * A model's Jinja chat template, rendered with the same variables as in transformers. Immutable and thread-safe.
  *
- * @param tokens texts that it may use, by name, such as {@code bos_token}
+ * @param tokens the special tokens by variable name, such as {@code bos_token}
  */
 public record OwnTemplate(JinjaTemplate program, Map<String, String> tokens) {
 
-    /** The date of probes and of training, whose rows must be the same on any day. */
+    /** The fixed date for probes and training, so that samples do not depend on the current day. */
     public static final LocalDateTime ANY_DAY = LocalDateTime.of(2000, 1, 1, 0, 0);
 
     private static final ChatMessage USER = new ChatMessage("user", "One?");
@@ -29,9 +29,9 @@ public record OwnTemplate(JinjaTemplate program, Map<String, String> tokens) {
     }
 
     /**
-     * Reads a template, and tries it, so that what it lacks shows before somebody talks to the model.
+     * Parses a template and renders test conversations, so that unsupported features are found at load time.
      *
-     * @throws UnknownConstruct where it needs what is not known here
+     * @throws UnknownConstruct if the template uses an unsupported Jinja feature
      */
     public static OwnTemplate of(String template, Map<String, String> tokens) {
         OwnTemplate own = new OwnTemplate(JinjaTemplate.of(template), tokens);
@@ -40,24 +40,27 @@ public record OwnTemplate(JinjaTemplate program, Map<String, String> tokens) {
             try {
                 own.write(conversation, true, ANY_DAY);
             } catch (RefusedConversation e) {
-                // a template may take no system messages, for example; who sends one is told then
+                // A template may reject system messages, for example. That is reported when a request contains one.
             }
         }
         return own;
     }
 
     /**
-     * A conversation in the model's format.
+     * Renders a conversation in the model's format.
      *
-     * @param isPrompt whether the assistant is to speak next
-     * @param now for templates that name the day
-     * @throws RefusedConversation where the template does not take it
+     * @param isPrompt whether to add the generation prompt
+     * @param now the current time, for templates that print the date
+     * @throws RefusedConversation if the template rejects the conversation
      */
     public MarkedText write(List<ChatMessage> conversation, boolean isPrompt, LocalDateTime now) {
         return write(new ChatRequest(conversation), isPrompt, now);
     }
 
-    /** The same with tools and options. All of their text counts as that of a message, including the keys of objects. */
+    /**
+     * Renders a conversation with tools and options. All their strings, including object keys, are marked as message
+     * text.
+     */
     public MarkedText write(ChatRequest request, boolean isPrompt, LocalDateTime now) {
         List<Map<String, Object>> messages = new ArrayList<>();
         for (ChatMessage message : request.messages()) {
@@ -80,7 +83,7 @@ public record OwnTemplate(JinjaTemplate program, Map<String, String> tokens) {
                         .equals(write(List.of(USER), true, ANY_DAY));
     }
 
-    /** What it writes where the assistant is to speak; empty where it does not take the question that is tried. */
+    /** The generation prompt that the template appends, or empty if it rejects the probe question. */
     public String beforeAnswer() {
         try {
             String asked = write(List.of(USER), false, ANY_DAY).toString();
@@ -91,7 +94,7 @@ public record OwnTemplate(JinjaTemplate program, Map<String, String> tokens) {
         }
     }
 
-    /** What it writes behind an answer; empty where it does not take the conversation that is tried. */
+    /** The text that the template writes after an answer, or empty if it rejects the probe conversation. */
     public String behindAnswer() {
         try {
             MarkedText written = write(List.of(USER, ASSISTANT), false, ANY_DAY);

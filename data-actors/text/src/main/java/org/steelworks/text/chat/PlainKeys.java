@@ -8,8 +8,8 @@ import java.util.Locale;
 import java.util.Map;
 
 /**
- * The values of a JSON object by the plain spelling of their keys: letter case, full-width letters and blanks around and within a name
- * do not matter. Of two keys with one plain spelling the first counts.
+ * Looks up the values of a JSON object by normalized key. Normalization ignores case, character width and surrounding
+ * whitespace, and turns spaces and hyphens into underscores. If two keys collide, the first wins.
  */
 public final class PlainKeys {
     private static final Normalizer2 NFKC = Normalizer2.getNFKCInstance();
@@ -18,14 +18,14 @@ public final class PlainKeys {
 
     private PlainKeys() {}
 
-    /** Those of an object; none of another value. */
+    /** Indexes the fields of an object. Any other JSON value has no keys. */
     public static PlainKeys of(JsonNode object) {
         PlainKeys keys = new PlainKeys();
         object.fields().forEachRemaining(field -> keys.values.putIfAbsent(plain(field.getKey()), field.getValue()));
         return keys;
     }
 
-    /** The plain spelling of a name: {@code " System Prompt"} is {@code system_prompt}. */
+    /** Normalizes a name: {@code " System Prompt"} becomes {@code system_prompt}. */
     public static String plain(String name) {
         return NFKC.normalize(name)
                 .replace("\uFEFF", "")
@@ -35,7 +35,7 @@ public final class PlainKeys {
                 .replace('-', '_');
     }
 
-    /** The first of the keys that is there and not null; null where there is none. */
+    /** The first non-null value among these keys, or null if there is none. */
     public JsonNode first(List<String> names) {
         for (String name : names) {
             JsonNode value = values.get(name);
@@ -46,12 +46,12 @@ public final class PlainKeys {
         return null;
     }
 
-    /** The plain names of all keys, sorted. */
+    /** All normalized keys, sorted. */
     public List<String> names() {
         return values.keySet().stream().sorted().toList();
     }
 
-    /** Whether one of the keys is there, with whatever value. */
+    /** Whether any of the keys is present, even with a null value. */
     public boolean hasAny(List<String> names) {
         return names.stream().anyMatch(values::containsKey);
     }

@@ -1,16 +1,17 @@
 package org.steelworks.text.chat;
 
 /**
- * Separates the reasoning at the start of an answer from the rest while it is generated. The result does not depend on how the
- * answer is cut into pieces. Reasoning that is never closed lasts to the end.
+ * Separates the leading reasoning block from the rest of a streamed answer. The result does not depend on chunk
+ * boundaries. An unclosed block extends to the end.
  */
 public final class ReasoningScanner {
     /**
-     * What has become certain. {@code block}, {@code gap} and {@code answer} together are the generated text.
+     * The output that is ready to emit. {@code block}, {@code gap} and {@code answer} concatenate to the generated
+     * text.
      *
      * @param block the reasoning as written, with its tags
-     * @param reasoning the block without its tags and the white space next to them
-     * @param gap white space between the block and the answer
+     * @param reasoning the block without its tags and the whitespace next to them
+     * @param gap the whitespace between the block and the answer
      */
     public record Parts(String block, String reasoning, String gap, String answer) {}
 
@@ -37,7 +38,7 @@ public final class ReasoningScanner {
         return scan(false);
     }
 
-    /** Returns what was held back. */
+    /** Ends the answer and returns any buffered text. */
     public Parts end() {
         return scan(true);
     }

@@ -14,32 +14,35 @@ import java.util.stream.Stream;
 import org.steelworks.text.chat.template.value.MarkedText;
 
 /**
- * Finds the special tokens that a conversation's text spells, and tells those of the template from those that a message
- * spells, which are letters. Immutable, safe for any thread.
+ * Finds special-token strings in a rendered conversation. Those that the template wrote are real tokens, while those
+ * inside a message must be encoded as plain text. Immutable and thread-safe.
  */
 public final class SpelledTokens {
     /**
-     * A piece of a text.
+     * A segment of a rendered conversation.
      *
-     * @param isLiteral whether what it spells like a token is letters
+     * @param isLiteral whether token strings in it must be encoded as plain text
      */
     public record Piece(boolean isLiteral, String text) {}
 
     private final Pattern any;
     private final Set<String> special;
 
-    /** @param special as they are spelled */
+    /** @param special the strings of the special tokens */
     public SpelledTokens(Collection<String> special) {
         this(special, List.of());
     }
 
-    /** @param ordinary added tokens that are not special. They stay tokens beside a special token that a message spells */
+    /**
+     * @param ordinary added tokens that are not special. They remain tokens even in a message that contains a
+     *     special-token string
+     */
     public SpelledTokens(Collection<String> special, Collection<String> ordinary) {
         this.special = Set.copyOf(special);
         List<String> tokens = Stream.concat(special.stream(), ordinary.stream())
                 .filter(token -> !token.isEmpty())
                 .toList();
-        // the longest one counts where several begin
+        // The longest token wins if several start at the same position.
         any = Pattern.compile(
                 tokens.isEmpty()
                         ? "(?!)"
@@ -49,7 +52,9 @@ public final class SpelledTokens {
                                 .collect(Collectors.joining("|", beginning(tokens) + "(?:", ")")));
     }
 
-    /** Sees at once that nothing begins at a character, where there are thousands of tokens. */
+    /**
+     * A lookahead for the tokens' first characters. It rejects most positions quickly, even with thousands of tokens.
+     */
     private static String beginning(Collection<String> tokens) {
         return tokens.stream()
                 .map(token -> String.format(Locale.ROOT, "\\x{%x}", token.codePointAt(0)))
@@ -57,12 +62,15 @@ public final class SpelledTokens {
                 .collect(Collectors.joining("", "(?=[", "])"));
     }
 
-    /** Whether a text spells one. */
+    /** Whether the text contains any of the token strings. */
     public boolean areIn(String text) {
         return any.matcher(text).find();
     }
 
-    /** The text in one piece, unless a message spells a token: then what stands between two of the template's is literal. */
+    /**
+     * Splits a text for encoding. If a message contains a special-token string, the span between the surrounding real
+     * tokens becomes a literal piece. Otherwise the text stays in one piece.
+     */
     public List<Piece> cut(MarkedText text) {
         String all = text.toString();
         List<Piece> pieces = new ArrayList<>();
@@ -97,7 +105,7 @@ public final class SpelledTokens {
         }
     }
 
-    /** The token that a text begins with, white space aside; empty where it begins with none. */
+    /** The special token at the start of a text, ignoring whitespace, or empty if there is none. */
     public String first(String text) {
         Matcher token = any.matcher(text);
         while (token.find()) {

@@ -4,16 +4,16 @@ import com.fasterxml.jackson.databind.JsonNode;
 import java.util.List;
 
 /**
- * A conversation as it was meant.
+ * A conversation parsed from a data set record.
  *
- * @param messages none of them without content, but for what a tool answers
- * @param tools functions that the assistant may call, a JSON array; null where there are none
- * @param form how the record has it
+ * @param messages the turns. Only tool results may be empty
+ * @param tools a JSON array of the functions that the assistant may call, or null if there are none
+ * @param form the layout of the source record
  */
 public record Talk(List<ChatMessage> messages, JsonNode tools, Form form) {
-    /** Where a conversation's turns stand in a record. */
+    /** How a record stores the turns of a conversation. */
     public enum Form {
-        /** In fields of their own: a question with its answer. */
+        /** In separate question and answer fields. */
         FIELDS,
         /** In a list, with speakers in {@code from}. */
         SPEAKERS,
@@ -25,12 +25,12 @@ public record Talk(List<ChatMessage> messages, JsonNode tools, Form form) {
         messages = List.copyOf(messages);
     }
 
-    /** The same with all reasoning inside the texts of the answers. */
+    /** Returns a copy with all reasoning inlined in the answers' content. */
     public Talk withInlineReasoning() {
         return with(messages.stream().map(ChatMessage::withInlineReasoning).toList());
     }
 
-    /** The same with other turns. */
+    /** Returns a copy with other messages. */
     public Talk with(List<ChatMessage> others) {
         return new Talk(others, tools, form);
     }

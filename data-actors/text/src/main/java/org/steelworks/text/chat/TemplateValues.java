@@ -15,7 +15,7 @@ final class TemplateValues {
 
     private TemplateValues() {}
 
-    /** JSON whose strings and keys have a mark; null for null. */
+    /** Converts JSON to template values, and applies the mark to all strings and keys. Null stays null. */
     static Object json(JsonNode value, char mark) {
         if (value == null || value.isNull()) {
             return null;

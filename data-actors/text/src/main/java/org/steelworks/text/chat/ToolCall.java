@@ -6,8 +6,8 @@ import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 /**
  * A function call that an assistant requests.
  *
- * @param arguments usually an object with the values by name
- * @param id what the call's result refers to; empty if the call has no id
+ * @param arguments usually an object of named values
+ * @param id the ID that links the call to its result, or empty
  */
 public record ToolCall(String name, JsonNode arguments, String id) {
     private static final String BEGIN = "<tool_call>\n";
@@ -18,7 +18,7 @@ public record ToolCall(String name, JsonNode arguments, String id) {
         this(name, arguments, "");
     }
 
-    /** The call as the text that an assistant says. */
+    /** Formats the call as assistant message text. */
     public String text() {
         JsonNode call = JsonNodeFactory.instance.objectNode().put("name", name).set("arguments", arguments);
         return BEGIN + call + END;

@@ -67,7 +67,7 @@ final class ToolProbe {
         return called(call).contains("'" + VALUE + "'}");
     }
 
-    /** @param calls of the answer before the result; none for a template that does not render calls */
+    /** @param calls the calls that precede the result. Empty for a template that does not render calls */
     boolean rendersResult(List<ToolCall> calls, String id, String name) {
         ChatMessage result = new ChatMessage("tool", "probe_result", List.of(), "", id, name);
         return render(tools, QUESTION, calls.isEmpty() ? ANSWER : new ChatMessage("assistant", "", calls), result)
@@ -79,7 +79,7 @@ final class ToolProbe {
         return format(twice).or(() -> format(called(call)).filter(one -> twice.isEmpty() || one.isObject()));
     }
 
-    /** The calls are what replaces the text of an ordinary answer. */
+    /** Extracts the call format by comparing the rendering with that of an ordinary answer. */
     private Optional<CallFormat> format(String rendered) {
         String called = EMPTY_REASONING.matcher(rendered).replaceAll("");
         String answered =

@@ -18,7 +18,7 @@ import java.util.Set;
  * written as message text instead. Immutable, safe for any thread.
  */
 public final class ToolSupport {
-    /** Has the white space of a template's {@code tojson}. */
+    /** Writes JSON with the same spacing as a template's {@code tojson}. */
     private static final ObjectWriter JSON = new ObjectMapper()
             .writer(new DefaultPrettyPrinter(Separators.createDefaultInstance()
                             .withObjectFieldValueSpacing(Separators.Spacing.AFTER)
@@ -104,7 +104,7 @@ public final class ToolSupport {
         return results;
     }
 
-    /** How a prompt has earlier calls; empty if that format cannot be parsed. */
+    /** The format of earlier calls in a prompt, or empty if it cannot be parsed. */
     public Optional<CallFormat> calling() {
         return formats.stream().findFirst();
     }

@@ -8,9 +8,9 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * The turns of a conversation in a JSON record, in any of the forms in which people keep them: a list of messages (ShareGPT,
- * OpenAI and their relatives), or a question with its answer (Alpaca, prompt and completion, question and answer), with
- * system text, tools and history. Every turn that has a text is kept, in its order. Fine-tuning shares the names of the fields.
+ * Extracts the turns of a conversation from a JSON record. It accepts message lists (ShareGPT, OpenAI and variants) and
+ * question-answer pairs (Alpaca, prompt and completion, question and answer), with optional system prompt, tools and
+ * history. All non-empty turns are kept in order. Fine-tuning uses the same field names.
  */
 public final class Turns {
     public static final List<String> LISTS = List.of(
@@ -34,7 +34,7 @@ public final class Turns {
             "回答",
             "答案",
             "答");
-    /** Where nothing else asks: forums have the question there. */
+    /** Fallback question fields. Forum data has the question in the title. */
     private static final List<String> TITLES = List.of("title", "标题");
 
     public static final List<String> SYSTEMS = List.of("system", "system_prompt", "系统");
@@ -66,7 +66,10 @@ public final class Turns {
 
     private Turns() {}
 
-    /** The turns with text; empty where the record is no conversation, and a list without turns where none has text. */
+    /**
+     * Returns the non-empty turns, which may be an empty list. Returns an empty Optional if the record is not a
+     * conversation.
+     */
     public static Optional<List<ChatMessage>> of(PlainKeys record) {
         JsonNode list = record.first(LISTS);
         JsonNode question = record.first(QUESTIONS);
@@ -91,7 +94,7 @@ public final class Turns {
         return Optional.of(List.copyOf(turns.messages));
     }
 
-    /** Whether a question, an answer or messages are usually in a field of that plain name. */
+    /** Whether a field with this normalized name usually holds a question, an answer or messages. */
     public static boolean isKnown(String plainName) {
         return LISTS.contains(plainName) || QUESTIONS.contains(plainName) || ANSWERS.contains(plainName);
     }
@@ -104,7 +107,7 @@ public final class Turns {
         add("system", system + (system.isBlank() || named.isBlank() ? "" : "\n\n") + named);
     }
 
-    /** An Alpaca record's input belongs to its instruction. */
+    /** Adds the user turn. An Alpaca record's input is appended to its instruction. */
     private void question(JsonNode question, JsonNode input) {
         if (question != null && question.isArray()) {
             all(question);
@@ -118,7 +121,7 @@ public final class Turns {
         add("user", asked + (asked.isBlank() || with.isBlank() ? "" : "\n") + with);
     }
 
-    /** A text, or messages of their own. */
+    /** Adds a field that holds either the text of one turn or a list of messages. */
     private void part(String role, JsonNode value) {
         if (value != null
                 && value.isArray()
@@ -135,7 +138,7 @@ public final class Turns {
         return PlainKeys.of(value).hasAny(ROLES);
     }
 
-    /** Messages; items without a speaker are by turns those of user and assistant. */
+    /** Adds a list of messages. Items without a role alternate between user and assistant. */
     private void all(JsonNode list) {
         if (list == null) {
             return;
@@ -147,7 +150,7 @@ public final class Turns {
         int number = 0;
         for (JsonNode item : list) {
             if (item.isArray()) {
-                // A question with its answer, as histories have them.
+                // A [question, answer] pair, as used in history fields.
                 all(item);
             } else if (item.isObject()) {
                 message(PlainKeys.of(item), number);
@@ -170,7 +173,7 @@ public final class Turns {
         part("assistant", item.first(ANSWERS));
     }
 
-    /** The role that a speaker's name stands for: system, user, assistant or tool, or else its plain spelling. */
+    /** Maps a speaker name to system, user, assistant or tool. Other names are only normalized. */
     public static String role(String named) {
         String plain = PlainKeys.plain(named).replace('\n', ' ').replaceFirst("[.:。]+$", "");
         return SPEAKERS.entrySet().stream()
@@ -186,7 +189,7 @@ public final class Turns {
         }
     }
 
-    /** The text of a value: a string, the texts in a list of parts, a number as it is written. */
+    /** Converts a string, a number or a list of content parts to text. */
     private static String text(JsonNode value) {
         if (value == null || value.isNull() || value.isBoolean()) {
             return "";

@@ -1,8 +1,8 @@
 package org.steelworks.text.chat;
 
-/** A record is no conversation that could be learnt from. Leaves the reader from its depth. */
+/** Thrown during parsing if a record is not a valid training conversation. */
 public final class WrongTurn extends RuntimeException {
-    /** What may be wrong, as reports count it. */
+    /** The error categories that reports count. */
     public enum Cause {
         NO_CONVERSATION("no conversation in it"),
         UNKNOWN_ROLE("unknown role"),
@@ -21,7 +21,7 @@ public final class WrongTurn extends RuntimeException {
             this.words = words;
         }
 
-        /** For people. */
+        /** The human-readable description. */
         public String words() {
             return words;
         }
@@ -32,11 +32,9 @@ public final class WrongTurn extends RuntimeException {
     private final String expected;
 
     /**
-     * Says what is wrong.
-     *
-     * @param field its place in the record, such as {@code messages[2].role}
-     * @param found what is there, as the end of a sentence that begins with the field
-     * @param expected what should be there
+     * @param field the path in the record, such as {@code messages[2].role}
+     * @param found the problem, as a phrase that follows the field name
+     * @param expected a description of a valid value
      */
     public WrongTurn(Cause cause, String field, String found, String expected) {
         super(field + " " + found + "; expected " + expected, null, false, false);

@@ -1,2 +1,2 @@
-/** Conversations as text of the chat format. Pure. */
+/** Renders conversations with chat templates, and parses tool calls and reasoning. Performs no I/O. */
 package org.steelworks.text.chat;

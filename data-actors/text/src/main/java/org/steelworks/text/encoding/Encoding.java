@@ -7,19 +7,19 @@ import java.nio.charset.UnsupportedCharsetException;
 import java.util.Arrays;
 import java.util.stream.Collectors;
 
-/** Encodings that texts are read in. */
+/** The supported text encodings. */
 public enum Encoding {
     UTF_8("UTF-8", "UTF-8"),
     UTF_16LE("UTF-16LE", "UTF-16LE"),
     UTF_16BE("UTF-16BE", "UTF-16BE"),
-    /** Simplified Chinese; has all of GBK and GB2312. */
+    /** Simplified Chinese, a superset of GBK and GB2312. */
     GB18030("GB18030", "GB18030"),
     /** Traditional Chinese, with Hong Kong's additions. */
     BIG5("Big5", "Big5-HKSCS"),
     SHIFT_JIS("Shift_JIS", "windows-31j"),
     EUC_JP("EUC-JP", "EUC-JP"),
     EUC_KR("EUC-KR", "x-windows-949"),
-    /** Western European; has all of ISO 8859-1 that is text. */
+    /** Western European, a superset of the printable characters of ISO 8859-1. */
     WINDOWS_1252("windows-1252", "windows-1252"),
     WINDOWS_1251("windows-1251", "windows-1251"),
     KOI8_R("KOI8-R", "KOI8-R"),
@@ -76,9 +76,9 @@ public enum Encoding {
     }
 
     /**
-     * The encoding of that name, in any spelling that is known for it: {@code gbk}, {@code latin1}.
+     * Looks up an encoding by name or alias, such as {@code gbk} or {@code latin1}.
      *
-     * @throws IllegalArgumentException naming the known ones
+     * @throws IllegalArgumentException if it is unsupported. The message lists the supported encodings
      */
     public static Encoding of(String name) {
         for (Encoding encoding : values()) {
@@ -93,7 +93,7 @@ public enum Encoding {
                     return encoding;
                 }
             }
-            // The larger set of the same family.
+            // Otherwise use a superset from the same family.
             if (GB18030.charset.contains(asked) && asked.name().startsWith("GB")) {
                 return GB18030;
             }

@@ -7,30 +7,33 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Decides on the encoding of a text by some of its bytes: marks and valid UTF-8 say it, else the encoding in which most
- * characters are everyday ones, if it is ahead of all others.
+ * Detects a text's encoding from a byte sample. A byte order mark or valid UTF-8 is decisive. Otherwise it picks the
+ * encoding that yields the largest share of common characters, if that clearly beats all others.
  */
 public final class EncodingRule {
-    /** Of the characters that are not ASCII, so many must be everyday ones: ordinary prose has 0.7 and more. */
+    /** The minimum share of common characters among the non-ASCII ones. Ordinary prose reaches 0.7 or more. */
     private static final double LIKELY = 0.55;
-    /** The best candidate must be ahead of the next by this; other encodings of the same bytes reach 0.2. */
+    /** The minimum lead of the best candidate over the second. Wrong encodings score up to 0.2. */
     private static final double AHEAD = 0.2;
-    /** Broken sequences in a text that is UTF-8 all the same. */
+    /** A text still counts as UTF-8 if it has at least this many valid multi-byte sequences per invalid one. */
     private static final int SOUND_PER_BROKEN = 20;
 
-    /** The same in a text that is nearly all ASCII. */
+    /** A mostly ASCII text counts as UTF-8 if it has at least this many bytes per invalid sequence. */
     private static final int BYTES_PER_BROKEN = 200;
 
-    /** So many in a row occur in no other encoding: what follows them is damage, in a packed file too. */
+    /**
+     * No other encoding produces this many valid sequences in a row. Later invalid bytes are corruption, for example
+     * from a damaged compressed file.
+     */
     private static final int SOUND_FOR_CERTAIN = 100;
 
     private static final Set<Encoding> WIDE = EnumSet.of(Encoding.UTF_16LE, Encoding.UTF_16BE);
 
     /**
-     * What the bytes say.
+     * The detection result.
      *
-     * @param encoding null where no one is far enough ahead
-     * @param candidates the likeliest, best first; empty where the bytes are no text
+     * @param encoding the detected encoding, or null if no candidate leads clearly
+     * @param candidates the likely encodings, best first, or empty if the bytes are not text
      */
     public record Decision(Encoding encoding, List<Encoding> candidates) {
         public Decision {
@@ -46,7 +49,7 @@ public final class EncodingRule {
 
     private EncodingRule() {}
 
-    /** @param sample bytes of the text that begin at a character; may end within one */
+    /** @param sample bytes that start at a character boundary. They may end in the middle of a character */
     public static Decision decide(byte[] sample) {
         if (begins(sample, 0xEF, 0xBB, 0xBF)) {
             return Decision.certain(Encoding.UTF_8);
@@ -64,7 +67,7 @@ public final class EncodingRule {
         }
         List<Scored> scored = new ArrayList<>();
         for (Encoding encoding : Encoding.values()) {
-            // No text has a zero byte but in the wide encodings.
+            // Only UTF-16 text can contain zero bytes.
             if (encoding != Encoding.UTF_8 && encoding.isDetected() && (!zeros || WIDE.contains(encoding))) {
                 scored.add(new Scored(encoding, Everyday.share(encoding, sample)));
             }
@@ -75,7 +78,7 @@ public final class EncodingRule {
             return Decision.certain(best.encoding());
         }
         if (!zeros && utf8.broken() * BYTES_PER_BROKEN <= sample.length) {
-            // Records with broken bytes are set aside one by one, and the rest of the file is read.
+            // Records with invalid bytes are quarantined individually, and the rest of the file is read.
             return Decision.certain(Encoding.UTF_8);
         }
         return new Decision(

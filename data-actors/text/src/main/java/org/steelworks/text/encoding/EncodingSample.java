@@ -3,15 +3,17 @@ package org.steelworks.text.encoding;
 import java.io.IOException;
 import java.io.InputStream;
 
-/** The part of a text that says most about its encoding: the first that is not all ASCII. */
+/** Selects the sample for encoding detection: the first block that is not pure ASCII. */
 public final class EncodingSample {
     private static final int BLOCK = 1 << 16;
-    /** English text may go on for long before its first quotation mark. */
+    /** The scan limit. English text can be long before its first curly quote. */
     private static final long LOOKED_AT = 16L << 20;
 
     private EncodingSample() {}
 
-    /** Up to 64 KiB that begin at a character; the text's beginning where all that is looked at is ASCII. */
+    /**
+     * Returns up to 64 KiB, starting at a character boundary. Returns the first block if all scanned bytes are ASCII.
+     */
     public static byte[] of(InputStream text) throws IOException {
         byte[] first = text.readNBytes(BLOCK);
         byte[] block = first;

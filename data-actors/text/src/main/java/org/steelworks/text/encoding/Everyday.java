@@ -5,11 +5,11 @@ import java.util.BitSet;
 import org.steelworks.text.Unicode13;
 
 /**
- * How much of a text, read in some encoding, is made of characters that people use every day. Bytes that are read in
- * the wrong encoding give rare ones.
+ * Scores a candidate encoding by the share of common characters in the decoded text. A wrong encoding yields rare
+ * characters.
  */
 final class Everyday {
-    /** What a broken character weighs against sound ones. */
+    /** The weight of an undecodable character, relative to a valid one. */
     private static final int BROKEN = 10;
 
     /** The most frequent characters of modern Chinese prose. */
@@ -39,7 +39,7 @@ final class Everyday {
 
     private Everyday() {}
 
-    /** From 0 to 1; characters of ASCII count in the wide encodings alone. */
+    /** The share of common characters, from 0 to 1. ASCII characters are only counted for UTF-16. */
     static double share(Encoding encoding, byte[] sample) {
         int usable = isWide(encoding) ? sample.length - sample.length % 2 : sample.length;
         String text = new String(sample, 0, usable, encoding.charset());
@@ -108,7 +108,10 @@ final class Everyday {
         return (c >= 0xC0 && c <= 0xFF && c != 0xD7 && c != 0xF7) || c == 0x152 || c == 0x153;
     }
 
-    /** A letter among letters of ASCII, or a mark of print: Western texts have no long runs of other characters. */
+    /**
+     * Accepts an accented letter that is isolated or next to an ASCII letter, and isolated typographic punctuation.
+     * Western text has no long non-ASCII runs.
+     */
     private static boolean isWestern(String text, int at) {
         char c = text.charAt(at);
         if (isWesternLetter(c)) {
@@ -120,7 +123,9 @@ final class Everyday {
         return mark && !isBeyondAscii(text, at - 1) && !isBeyondAscii(text, at + 1);
     }
 
-    /** Small letters, and capitals that begin a word: the other Cyrillic encodings give capitals within words. */
+    /**
+     * Accepts lowercase letters and word-initial capitals. The wrong Cyrillic encoding yields capitals inside words.
+     */
     private static boolean isCyrillic(String text, int at) {
         char c = text.charAt(at);
         if (isAsciiLetter(text, at - 1) || isAsciiLetter(text, at + 1)) {

@@ -10,8 +10,8 @@ import java.nio.charset.CoderResult;
 import java.nio.charset.StandardCharsets;
 
 /**
- * A text as UTF-8. What is no character in its encoding becomes the byte 0xFF, which UTF-8 does not have, so that
- * readers see the damage where it is. Not thread-safe.
+ * Transcodes a stream to UTF-8. Undecodable input becomes the byte 0xFF, which is invalid in UTF-8, so that readers
+ * detect the error in the right record. Not thread-safe.
  */
 public final class Transcoded extends InputStream {
     private static final byte BROKEN = (byte) 0xFF;
@@ -30,7 +30,7 @@ public final class Transcoded extends InputStream {
         this.decoder = encoding.charset().newDecoder();
     }
 
-    /** The text as UTF-8; {@code in} itself where it is that already. */
+    /** Returns a UTF-8 view of the stream, or {@code in} itself if it is already UTF-8. */
     public static InputStream of(InputStream in, Encoding encoding) {
         return encoding == Encoding.UTF_8 ? in : new Transcoded(in, encoding);
     }

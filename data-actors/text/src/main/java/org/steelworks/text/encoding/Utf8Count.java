@@ -1,11 +1,11 @@
 package org.steelworks.text.encoding;
 
 /**
- * Sequences of more than one byte, as UTF-8 has them, in some bytes.
+ * Counts of the multi-byte UTF-8 sequences in a sample.
  *
- * @param sound whole ones; one that the last bytes begin is not counted
- * @param broken bytes that are in none
- * @param first whole ones before the first that is broken
+ * @param sound valid sequences. One that the end of the sample truncates is not counted
+ * @param broken invalid sequences and stray bytes
+ * @param first valid sequences before the first invalid one
  */
 record Utf8Count(int sound, int broken, int first) {
     static Utf8Count of(byte[] bytes) {
@@ -34,7 +34,7 @@ record Utf8Count(int sound, int broken, int first) {
         return new Utf8Count(sound, broken, first);
     }
 
-    /** Bytes of the sequence that this one begins; 0 where it begins none. */
+    /** The sequence length for a lead byte, or 0 if it is not a valid lead byte. */
     private static int length(int first) {
         if (first < 0x80) {
             return 1;

@@ -1,2 +1,2 @@
-/** Which encoding a text is in, and reading it as UTF-8. */
+/** Encoding detection and transcoding to UTF-8. */
 package org.steelworks.text.encoding;

@@ -1,24 +1,27 @@
 package org.steelworks.text.fasttext;
 
-/** Chooses the likeliest label for the average of a line's rows. Implementations are safe for any thread. */
+/**
+ * The output layer of a fastText model. It picks the most likely label for a line's mean embedding. Implementations are
+ * thread-safe.
+ */
 interface Choice {
-    /** Natural logarithm that stands for none. */
+    /** The log probability that represents no prediction. */
     float NOTHING = Float.NEGATIVE_INFINITY;
 
     /**
-     * The likeliest.
+     * The top prediction.
      *
-     * @param label its number, -1 where there is none
-     * @param logarithm of its probability, natural
+     * @param label the label index, or -1 if there is none
+     * @param logarithm the natural logarithm of its probability
      */
     record Best(int label, float logarithm) {
         static final Best NONE = new Best(-1, NOTHING);
     }
 
-    /** Of equally likely ones the last. */
+    /** Returns the most likely label. The last one wins on ties. */
     Best of(float[] average);
 
-    /** The original never takes the logarithm of zero. */
+    /** Adds the same epsilon as fastText, to avoid the logarithm of zero. */
     static float logarithm(float probability) {
         return (float) StrictMath.log(probability + 1e-5);
     }
@@ -27,7 +30,7 @@ interface Choice {
         return (float) StrictMath.exp(value);
     }
 
-    /** @throws IllegalStateException where the model's numbers make none */
+    /** @throws IllegalStateException if the dot product is NaN */
     static float checked(float product) {
         if (Float.isNaN(product)) {
             throw new IllegalStateException("the fastText model's numbers are not finite: train it again");

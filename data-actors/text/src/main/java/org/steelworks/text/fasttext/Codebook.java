@@ -1,13 +1,13 @@
 package org.steelworks.text.fasttext;
 
 /**
- * The parts that rows of a compressed matrix are put together from: for each piece of a row 256 to choose from. In the
- * file dimension, pieces, floats of a piece and of the last piece, then the floats.
+ * A product quantization codebook with 256 centroids per subvector. The file stores the four integers below, followed
+ * by the centroids.
  *
- * @param pieces of a row
- * @param pieceLength floats of every piece but the last
- * @param lastLength floats of the last piece
- * @param floats of the first piece's parts, then of the second's
+ * @param pieces the number of subvectors per row
+ * @param pieceLength the dimension of every subvector except the last
+ * @param lastLength the dimension of the last subvector
+ * @param floats the centroids, grouped by subvector
  */
 record Codebook(int dimension, int pieces, int pieceLength, int lastLength, float[] floats) {
     private static final int PARTS = 256;
@@ -29,13 +29,13 @@ record Codebook(int dimension, int pieces, int pieceLength, int lastLength, floa
         return new Codebook(own, pieces, pieceLength, lastLength, file.floats((long) PARTS * dimension));
     }
 
-    /** Where a part of a piece begins. */
+    /** The offset of one of a subvector's centroids. */
     int start(int piece, int part) {
         int length = length(piece);
         return piece * PARTS * pieceLength + part * length;
     }
 
-    /** Floats of a piece. */
+    /** The dimension of a subvector. */
     int length(int piece) {
         return piece == pieces - 1 ? lastLength : pieceLength;
     }

@@ -4,7 +4,8 @@ import java.io.IOException;
 import org.steelworks.text.bytes.LargeBytes;
 
 /**
- * A matrix as it is: number of rows and their dimension (64 bits each), then the floats, which stay in the mapped file.
+ * An unquantized matrix. The file stores the row count and dimension (64 bits each), followed by the floats, which stay
+ * memory-mapped.
  */
 record DenseRows(LargeBytes floats, long count, int dimension) implements Rows {
     static DenseRows read(FileCursor file) throws IOException {

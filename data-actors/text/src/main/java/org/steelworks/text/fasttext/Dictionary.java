@@ -6,18 +6,18 @@ import org.agrona.collections.Int2IntHashMap;
 import org.steelworks.text.bytes.LargeBytes;
 
 /**
- * The words and labels of a model, numbered from 0: words first, then labels. Texts of words stay in the mapped file.
- * Once read it does not change and is safe for any thread.
+ * The words and labels of a fastText model, indexed from 0 with the words first. The word strings stay in the mapped
+ * file. Immutable and thread-safe once loaded.
  */
 final class Dictionary {
     static final int UNKNOWN = -1;
 
-    /** Bytes of an empty text's end, its count and its type. */
+    /** The size of an entry with an empty string: terminator, count and type. */
     private static final int SHORTEST_ENTRY = 1 + Long.BYTES + 1;
 
     private static final int LONGEST_ENTRY = 1 << 24;
     private static final double LOAD = 0.7;
-    /** A word's place in the file and its share of the table. */
+    /** The heap cost of a word: its file offset and its share of the hash table. */
     private static final int WORD_HEAP_BYTES = 14;
 
     private static final int LABEL_HEAP_BYTES = 100;
@@ -25,14 +25,14 @@ final class Dictionary {
 
     private final LargeBytes file;
     private final int words;
-    /** Where each text begins in the file. */
+    /** The file offset of each entry's string. */
     private final long[] starts;
-    /** Numbers by hash with linear probing; {@link #UNKNOWN} where a place is free. */
+    /** A linear-probing hash table of entry indices, in which {@link #UNKNOWN} marks a free slot. */
     private final int[] table;
 
     private final String[] labels;
     private final long[] labelCounts;
-    /** Rows of n-grams by bucket; null where every bucket has its own. */
+    /** Maps n-gram buckets to rows in a pruned model. Null if every bucket has its own row. */
     private final Int2IntHashMap kept;
 
     private int nGramRows;
@@ -48,7 +48,7 @@ final class Dictionary {
         kept = pruned ? new Int2IntHashMap(UNKNOWN) : null;
     }
 
-    /** @param mostMemory bytes of heap that it may take */
+    /** @param mostMemory the maximum heap use, in bytes */
     static Dictionary read(FileCursor cursor, ModelSettings settings, long mostMemory) throws InvalidFastTextModel {
         int size = cursor.int32();
         int words = cursor.int32();
@@ -89,7 +89,7 @@ final class Dictionary {
                 }
                 text[length++] = b;
             }
-            // of equal texts the last, as in the original
+            // The last duplicate wins, as in fastText.
             table[place(text, 0, length, Fnv1a.of(text, 0, length))] = i;
             long count = cursor.int64();
             boolean isLabel = i >= words;
@@ -126,12 +126,12 @@ final class Dictionary {
         }
     }
 
-    /** Number of a word or label; {@link #UNKNOWN} where there is none. */
+    /** The index of a word or label, or {@link #UNKNOWN}. */
     int find(byte[] text, int from, int to, int hash) {
         return table[place(text, from, to, hash)];
     }
 
-    /** Where in the table the text is, or the free place where it would be. */
+    /** The table slot that holds the string, or the free slot where it would be inserted. */
     private int place(byte[] text, int from, int to, int hash) {
         int place = Integer.remainderUnsigned(hash, table.length);
         while (table[place] != UNKNOWN && !matches(starts[table[place]], text, from, to)) {
@@ -149,7 +149,7 @@ final class Dictionary {
         return file.getByte(start + to - from) == 0;
     }
 
-    /** Row of an n-gram; {@link #UNKNOWN} where it was left out. */
+    /** The embedding row of an n-gram bucket, or {@link #UNKNOWN} if it was pruned. */
     int nGramRow(int bucket) {
         int row = kept == null ? bucket : kept.get(bucket);
         return row == UNKNOWN ? UNKNOWN : words + row;
@@ -163,22 +163,22 @@ final class Dictionary {
         return labels.length;
     }
 
-    /** @param number from 0 among the labels */
+    /** @param number the zero-based index among the labels */
     String label(int number) {
         return labels[number];
     }
 
-    /** How often the training text had the label. */
+    /** The label's frequency in the training data. */
     long labelCount(int number) {
         return labelCounts[number];
     }
 
-    /** Whether n-grams were left out, which only compressed models may have. */
+    /** Whether n-grams were pruned, which is only valid in quantized models. */
     boolean isPruned() {
         return kept != null;
     }
 
-    /** Least number of rows that a model with this dictionary has. */
+    /** The minimum number of rows in the input matrix. */
     long rows() {
         return (long) words + nGramRows;
     }

@@ -4,7 +4,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import org.steelworks.text.bytes.LargeBytes;
 
-/** Reads a model file from its beginning to its end. Not thread-safe. */
+/** Reads a model file sequentially. Not thread-safe. */
 final class FileCursor {
     private final Path file;
     private final LargeBytes bytes;
@@ -15,12 +15,12 @@ final class FileCursor {
         this.bytes = LargeBytes.map(file);
     }
 
-    /** Where the next byte is. */
+    /** The offset of the next byte. */
     long position() {
         return next;
     }
 
-    /** Bytes from the next to the last. */
+    /** The number of unread bytes. */
     long left() {
         return bytes.size() - next;
     }
@@ -48,7 +48,7 @@ final class FileCursor {
         return value;
     }
 
-    /** C++ writes truth as a byte. */
+    /** Reads a one-byte C++ bool. */
     boolean truth() throws InvalidFastTextModel {
         return int8() != 0;
     }
@@ -62,7 +62,7 @@ final class FileCursor {
         return floats;
     }
 
-    /** The next bytes as a part of the file, which is mapped. */
+    /** Maps the next {@code size} bytes, and advances past them. */
     LargeBytes part(long size) throws IOException {
         need(size);
         LargeBytes part = LargeBytes.map(file, next, size);

@@ -1,8 +1,8 @@
 package org.steelworks.text.fasttext;
 
 /**
- * Every label has a row of its own: probabilities are the softmax of the products, or, where each label is a question by
- * itself, their sigmoid from a table of 513 values as in the original.
+ * An output layer with one weight row per label. It applies a softmax to the logits or, for independent labels, a
+ * sigmoid. Like fastText, it reads the sigmoid from a table of 513 values.
  */
 final class FlatChoice implements Choice {
     private static final int STEPS = 512;
@@ -10,7 +10,7 @@ final class FlatChoice implements Choice {
 
     private final Rows rows;
     private final int labels;
-    /** Null for the softmax. */
+    /** The sigmoid table, or null for a softmax layer. */
     private final float[] sigmoid;
 
     private FlatChoice(Rows rows, int labels, float[] sigmoid) {

@@ -1,6 +1,6 @@
 package org.steelworks.text.fasttext;
 
-/** The 32-bit FNV-1a hash as fastText has it: bytes count as signed. */
+/** fastText's variant of the 32-bit FNV-1a hash, which treats bytes as signed. */
 final class Fnv1a {
     static final int START = 0x811C9DC5;
     private static final int PRIME = 16777619;

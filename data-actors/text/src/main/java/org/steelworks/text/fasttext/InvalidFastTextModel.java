@@ -2,7 +2,7 @@ package org.steelworks.text.fasttext;
 
 import java.io.IOException;
 
-/** A file is no usable fastText model; the message says why and what to do. */
+/** Thrown if a file is not a usable fastText model. The message gives the cause and a remedy. */
 public final class InvalidFastTextModel extends IOException {
     InvalidFastTextModel(String message) {
         super(message);

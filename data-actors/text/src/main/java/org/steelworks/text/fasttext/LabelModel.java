@@ -8,9 +8,10 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A supervised fastText model, as {@code .bin} or compressed as {@code .ftz}. Predictions are those of the original's
- * {@code predict} with one label, computed in the same 32-bit floats in the same order. Immutable, safe for any thread.
- * The file is mapped, so its matrices take no heap; it must not change while it is in use.
+ * A supervised fastText model, either {@code .bin} or quantized {@code .ftz}. It matches fastText's top-1
+ * {@code predict}, using the same float32 operations in the same order. Immutable and thread-safe.
+ *
+ * <p>The matrices are memory-mapped and use no heap, so the file must not change while it is in use.
  */
 public final class LabelModel {
     private static final String PREFIX = "__label__";
@@ -28,19 +29,19 @@ public final class LabelModel {
     }
 
     /**
-     * The likeliest label of a line.
+     * The most likely label of a line.
      *
-     * @param label without the prefix {@code __label__}
-     * @param probability as the original gives it: it may be above 1 by its addition of 0.00001
+     * @param label the label without the prefix {@code __label__}
+     * @param probability the probability as fastText reports it. It can exceed 1, because fastText adds 0.00001
      */
     public record Prediction(String label, float probability) {}
 
     /**
      * Opens a model.
      *
-     * @param mostMemory bytes of heap that its dictionary may take
-     * @throws InvalidFastTextModel if the file is none or damaged; the message begins with its path
-     * @throws IOException if it cannot be read
+     * @param mostMemory the maximum heap use of the dictionary, in bytes
+     * @throws InvalidFastTextModel if the file is corrupt or not a model. The message starts with its path
+     * @throws IOException if the file cannot be read
      */
     public static LabelModel open(Path file, long mostMemory) throws IOException {
         try {
@@ -90,10 +91,10 @@ public final class LabelModel {
     }
 
     /**
-     * The likeliest label; none where nothing in the line has a row in the model. An unpaired surrogate counts as a
-     * question mark.
+     * Returns the most likely label, or empty if no feature of the line has an embedding. An unpaired surrogate is read
+     * as a question mark.
      *
-     * @param line what follows a line feed is not seen
+     * @param line the input. Text after a line feed is ignored
      */
     public Optional<Prediction> predict(String line) {
         Average average = new Average();
@@ -112,7 +113,7 @@ public final class LabelModel {
         return label.replace(PREFIX, "");
     }
 
-    /** The mean of rows, which are added one by one. */
+    /** Accumulates the mean of embedding rows. */
     private final class Average {
         private final float[] sums = new float[settings.dimension()];
         private long rows;

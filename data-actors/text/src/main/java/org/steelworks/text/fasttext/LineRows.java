@@ -5,9 +5,9 @@ import java.util.Arrays;
 import java.util.function.IntConsumer;
 
 /**
- * The rows that a line of text has in a model: of its words, of their parts, and of runs of words. A word lies between
- * ASCII blanks or zero bytes; the end of the line counts as the word {@code </s>}, and such a word in the text ends the
- * line. Not thread-safe.
+ * Maps a line of text to the embedding rows of its words, character n-grams and word n-grams. Words are separated by
+ * ASCII whitespace or zero bytes. The end of the line adds the word {@code </s>}, and that word in the text also ends
+ * the line. Not thread-safe.
  */
 final class LineRows {
     private static final byte[] END = "</s>".getBytes(StandardCharsets.US_ASCII);
@@ -21,14 +21,14 @@ final class LineRows {
     private int words;
     private byte[] marked = new byte[64];
 
-    /** @param rows takes them in the order in which the original adds them up */
+    /** @param rows receives the row indices in the order in which fastText sums them */
     LineRows(Dictionary dictionary, ModelSettings settings, IntConsumer rows) {
         this.dictionary = dictionary;
         this.settings = settings;
         this.rows = rows;
     }
 
-    /** Gives all rows of a line, once. */
+    /** Emits all rows of a line. Call it only once per instance. */
     void each(byte[] line) {
         boolean ended = false;
         for (int at = 0; at < line.length && !ended; ) {
@@ -54,7 +54,7 @@ final class LineRows {
         return b == ' ' || (b >= '\t' && b <= '\r') || b == 0;
     }
 
-    /** Whether the word ends the line. */
+    /** Emits the rows of one word, and returns whether the word ends the line. */
     private boolean word(byte[] text, int from, int to) {
         int hash = Fnv1a.of(text, from, to);
         int number = dictionary.find(text, from, to, hash);
@@ -80,7 +80,7 @@ final class LineRows {
         return to - from >= LABEL.length && Arrays.equals(text, from, from + LABEL.length, LABEL, 0, LABEL.length);
     }
 
-    /** N-grams of characters of the word with a mark on either side; a mark alone is none. */
+    /** Emits the character n-grams of {@code <word>}. A boundary marker alone is not an n-gram. */
     private void parts(byte[] text, int from, int to) {
         if (settings.longest() == 0) {
             return;

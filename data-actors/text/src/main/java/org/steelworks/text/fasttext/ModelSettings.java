@@ -1,25 +1,25 @@
 package org.steelworks.text.fasttext;
 
 /**
- * How a model was trained, as far as it decides on labels.
+ * The training hyperparameters that affect prediction.
  *
- * @param dimension floats of a row
- * @param wordNgrams longest run of words that has a row, from 1; 0 and 1 for none
- * @param buckets rows that n-grams share
- * @param shortest characters of a shortest part of a word that has a row
- * @param longest of a longest; 0 where words have no parts
+ * @param dimension the embedding dimension
+ * @param wordNgrams the maximum word n-gram length. 0 and 1 disable word n-grams
+ * @param buckets the number of hash buckets that n-grams share
+ * @param shortest the minimum character n-gram length
+ * @param longest the maximum character n-gram length, or 0 to disable them
  */
 record ModelSettings(int dimension, int wordNgrams, Loss loss, int buckets, int shortest, int longest) {
     private static final int MAGIC = 793712314;
     private static final int NEWEST = 12;
-    /** In this version models of labels had no parts of words, whatever they say. */
+    /** Supervised models of this format version have no character n-grams, regardless of their header. */
     private static final int WITHOUT_PARTS = 11;
 
     private static final int SUPERVISED = 3;
-    /** Far above all use; longer n-grams would make the time of a text more than linear. */
+    /** Far above any practical value. The limit keeps prediction time linear in the text length. */
     private static final int LONGEST_NGRAM = 100;
 
-    /** What was minimized; the order is that of the file's numbers, which begin with 1. */
+    /** The training loss. The order matches the file's codes, which start at 1. */
     enum Loss {
         HIERARCHICAL_SOFTMAX,
         NEGATIVE_SAMPLING,
@@ -41,7 +41,7 @@ record ModelSettings(int dimension, int wordNgrams, Loss loss, int buckets, int 
         int dimension = file.int32();
         file.int32(); // context window
         file.int32(); // epochs
-        file.int32(); // rarest word
+        file.int32(); // minimum word count
         file.int32(); // negatives sampled
         int wordNgrams = file.int32();
         int loss = file.int32();
@@ -49,7 +49,7 @@ record ModelSettings(int dimension, int wordNgrams, Loss loss, int buckets, int 
         int buckets = file.int32();
         int shortest = file.int32();
         int longest = version == WITHOUT_PARTS ? skipped(file) : file.int32();
-        file.int32(); // rate of updates
+        file.int32(); // learning rate update interval
         file.int64(); // sampling threshold
         if (model != SUPERVISED) {
             throw new InvalidFastTextModel("it has no labels, since it was trained for word vectors; name a supervised"
@@ -79,7 +79,7 @@ record ModelSettings(int dimension, int wordNgrams, Loss loss, int buckets, int 
         return 0;
     }
 
-    /** Whether anything but whole words has a row. */
+    /** Whether the model uses word or character n-grams. */
     boolean hasNGrams() {
         return wordNgrams > 1 || (longest > 0 && shortest <= longest);
     }

@@ -4,11 +4,13 @@ import java.io.IOException;
 import org.steelworks.text.bytes.LargeBytes;
 
 /**
- * A compressed matrix: a byte for each piece of a row says which of a codebook's parts it is, and with {@code norms} one
- * more by what the row is multiplied. In the file whether it has norms, rows and dimension (64 bits each), bytes of all
- * codes, these, the codebook, and the norms' bytes and codebook. Codes stay in the mapped file.
+ * A product-quantized matrix. One code byte per subvector selects a centroid, and an optional byte per row selects its
+ * norm. The codes stay memory-mapped.
  *
- * @param normCodes null where rows have no norms, {@code norms} likewise
+ * <p>The file stores a flag for norms, the row count and dimension (64 bits each), the size of the codes, the codes,
+ * the codebook, and then the norms' codes and codebook.
+ *
+ * @param normCodes null, like {@code norms}, if the rows have no norms
  */
 record QuantizedRows(LargeBytes codes, long count, Codebook parts, LargeBytes normCodes, Codebook norms)
         implements Rows {

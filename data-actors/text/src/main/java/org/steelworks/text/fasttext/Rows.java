@@ -2,21 +2,21 @@ package org.steelworks.text.fasttext;
 
 import java.io.IOException;
 
-/** A matrix of 32-bit floats, row by row. Implementations are safe for any thread. */
+/** A float32 matrix with row access. Implementations are thread-safe. */
 interface Rows {
-    /** Rows there are. */
+    /** The number of rows. */
     long count();
 
-    /** Floats of a row. */
+    /** The number of columns. */
     int dimension();
 
     /** Adds a row to {@code sums}, of the same dimension. */
     void addTo(float[] sums, int row);
 
-    /** Sum of the products with {@code vector}, added from the first to the last. */
+    /** The dot product of a row with {@code vector}, summed in index order. */
     float dot(float[] vector, int row);
 
-    /** Reads the matrix that the file goes on with. */
+    /** Reads the matrix at the cursor. */
     static Rows read(FileCursor file, boolean quantized) throws IOException {
         return quantized ? QuantizedRows.read(file) : DenseRows.read(file);
     }

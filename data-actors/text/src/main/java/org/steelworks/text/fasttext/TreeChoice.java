@@ -3,17 +3,17 @@ package org.steelworks.text.fasttext;
 import java.util.Arrays;
 
 /**
- * Labels are the leaves of a Huffman tree by their counts; every inner node has a row, whose product decides between
- * left and right. A branch that cannot hold the best label any more, or none above the original's least probability, is
- * left out.
+ * A hierarchical softmax. The labels are the leaves of a Huffman tree built from their counts, and each inner node has
+ * a weight row that scores left against right. The search prunes branches that score below the best label so far or
+ * below fastText's minimum probability.
  */
 final class TreeChoice implements Choice {
-    /** Above the count of every node that has one. */
+    /** The placeholder count of a node that is not built yet. It exceeds every real count. */
     static final long NO_COUNT = 1_000_000_000_000_000L;
 
     private final Rows rows;
     private final int labels;
-    /** Children of inner nodes, which are numbered behind the labels. */
+    /** The children of the inner nodes, which are numbered after the labels. */
     private final int[] left;
 
     private final int[] right;
@@ -29,7 +29,8 @@ final class TreeChoice implements Choice {
         for (int i = 0; i < labels; i++) {
             counts[i] = dictionary.labelCount(i);
         }
-        // labels stand by falling counts, so the rarest node without a parent is the last label or the first inner node
+        // Labels are sorted by descending count, so the rarest parentless node is the last remaining label or the first
+        // remaining inner node.
         int leaf = labels - 1;
         int inner = labels;
         for (int i = labels; i < nodes; i++) {

@@ -1,2 +1,2 @@
-/** fastText's supervised models, plain and compressed: which label a line of text has. */
+/** Text classification with supervised fastText models, plain or quantized. */
 package org.steelworks.text.fasttext;

@@ -10,13 +10,13 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * Follows texts through a grammar. It is a deterministic automaton whose states, transitions and token masks are computed on
- * first use and cached. The cache is emptied when it is full, which changes no result. Safe for any thread.
+ * A lazily built DFA for constrained decoding with a grammar. States, transitions and token masks are computed on first
+ * use and cached. The cache is cleared when it is full, which does not affect results. Thread-safe.
  */
 public final class Automaton {
     private static final long CACHE_BYTES = 8 << 20;
 
-    /** All ways to continue a text. Each of them can be completed. */
+    /** The set of grammar positions after a text. Each of them can still reach a full match. */
     public static final class State {
         private final Set<Position> positions;
         private final BitSet edges;
@@ -64,7 +64,7 @@ public final class Automaton {
         return Optional.ofNullable(state);
     }
 
-    /** Whether the grammar contains a whole text. */
+    /** Whether the grammar matches the whole text. */
     public boolean matches(String text) {
         return after(start, text.getBytes(StandardCharsets.UTF_8))
                 .filter(State::canEnd)
@@ -83,7 +83,7 @@ public final class Automaton {
         return state.tokens;
     }
 
-    /** Adds the tokens that a state allows and its forgetful form does not. */
+    /** Adds the comma tokens that a state allows but its {@link Position#forgetful} form does not. */
     private BitSet withCommas(State state, BitSet known) {
         BitSet all = (BitSet) known.clone();
         vocabulary.withComma().forEach((id, bytes) -> {

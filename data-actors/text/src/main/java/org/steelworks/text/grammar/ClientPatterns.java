@@ -34,7 +34,10 @@ final class ClientPatterns {
 
     private ClientPatterns() {}
 
-    /** Patterns such that a text which matches all of them matches the given one. Any other pattern is returned as it is. */
+    /**
+     * Returns patterns without lookahead whose intersection implies the given pattern. An unrecognized pattern is
+     * returned unchanged.
+     */
     static List<String> rewritten(String pattern) {
         if (FIXED.containsKey(pattern)) {
             return List.of("^(" + FIXED.get(pattern) + ")$");

@@ -11,17 +11,18 @@ import java.util.TreeSet;
 import java.util.function.Predicate;
 
 /**
- * One or more entries between commas whose keys all differ: the items of a set, or the members of an object. Keys are compared
- * as {@link NormalText}. A byte is allowed only if it can still lead to a new key, so a text never reaches a dead end.
+ * A grammar for one or more comma-separated entries with distinct keys: the items of a set, or the members of an
+ * object. Keys are compared as {@link NormalText}. A byte is allowed only if it can still lead to a new key, so
+ * generation never reaches a dead end.
  */
 final class Distinct {
-    /** The charge for reading one byte of a key. */
+    /** The budget cost of reading one byte of a key. */
     private static final int READ_STEPS = 20;
 
-    /** A kind of entry: a JSON value that must be new, and what follows it. */
+    /** A kind of entry: a JSON value that must be unique, and the grammar that follows it. */
     record Entry(Grammar key, Grammar rest) {}
 
-    /** A partly read key. Its form is null once it is forgotten. */
+    /** A partly read key. Its normalized text, {@code form}, is null once it is no longer tracked. */
     private record Prefix(Set<Position> positions, NormalText form) {
         static Prefix of(Entry entry) {
             return new Prefix(Position.start(entry.key), NormalText.EMPTY);
@@ -65,7 +66,7 @@ final class Distinct {
         }
     }
 
-    /** Before the first entry, or after an entry. */
+    /** The state before the first entry, or after an entry. */
     private static final class Between implements Progress {
         private final Distinct list;
         private final NavigableSet<String> used;
@@ -107,9 +108,9 @@ final class Distinct {
     }
 
     /**
-     * Within a key. Each text has its own state here, which is too slow for finding the allowed tokens. So a {@link #forgetful}
-     * state drops its text as soon as that differs from all earlier keys. It allows the same bytes, except the comma before the
-     * next entry.
+     * The state inside a key. Every key prefix is a distinct state, which makes computing token masks too slow. A
+     * {@link #forgetful} state therefore drops its text once it differs from all earlier keys. It allows the same
+     * bytes, except the comma before the next entry.
      */
     record InKey(Between before, Grammar rest, Prefix prefix, boolean forgets) implements Progress {
         @Override
@@ -199,7 +200,10 @@ final class Distinct {
                 : state instanceof Between between ? between.used.size() : 0;
     }
 
-    /** Collects prefixes of which none starts another, because each of those leads to a different key. */
+    /**
+     * Checks that enough distinct keys exist. It collects a prefix-free set of key prefixes, since each of those leads
+     * to a different key.
+     */
     private boolean hasEnoughKeys(Budget budget, String place) {
         NavigableSet<String> leaves = new TreeSet<>();
         Set<Prefix> seen = new HashSet<>();

@@ -45,10 +45,10 @@ final class Formats {
     private Formats() {}
 
     /**
-     * The pattern of a format; empty if the format is unknown.
+     * The pattern of a format, or empty if the format is unknown.
      *
-     * @param alone whether the schema has no pattern of its own. Then a URI is a web address, because clients write the same
-     *     format for types that accept nothing else.
+     * @param alone whether the schema has no pattern of its own. A URI must then be an HTTP(S) URL, because clients use
+     *     the same format for types that accept nothing else
      */
     static Optional<String> pattern(String format, boolean alone) {
         String body = format.equals("uri") && !alone

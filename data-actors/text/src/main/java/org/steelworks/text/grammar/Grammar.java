@@ -6,10 +6,10 @@ import java.util.stream.Stream;
 
 /** A language of byte strings, which is never empty. Immutable, and compared by identity, so parts can be shared. */
 public final class Grammar {
-    /** As the upper count of {@link #repeat}: no limit. */
+    /** The upper count of {@link #repeat} that means no limit. */
     public static final int UNBOUNDED = Integer.MAX_VALUE;
 
-    /** Only the empty text. */
+    /** Matches only the empty text. */
     public static final Grammar EMPTY = sequence();
 
     enum Kind {
@@ -26,7 +26,7 @@ public final class Grammar {
     final Kind kind;
     final List<Grammar> parts;
     final byte[] bytes;
-    /** The range of a byte's values, or of the count of a repetition or a marker. */
+    /** The lower bound of a byte's value, a repetition count or a marker count. The next field is the upper bound. */
     final int least;
 
     final int most;
@@ -82,7 +82,7 @@ public final class Grammar {
                 : new Grammar(Kind.CHOICE, List.copyOf(options), null, 0, 0, shortest);
     }
 
-    /** From {@code least} to {@code most} times a part that does not match the empty text. */
+    /** Repeats a part from {@code least} to {@code most} times. The part must not match the empty text. */
     public static Grammar repeat(Grammar part, int least, int most) {
         return new Grammar(Kind.REPEAT, List.of(part), null, least, most, part.shortest * least);
     }

@@ -15,7 +15,7 @@ import java.util.List;
 
 /** The syntax of JSON. White space and numbers are bounded, because a small model may otherwise never leave them. */
 public final class JsonGrammar {
-    /** The nesting of a value that no schema describes. */
+    /** The maximum nesting depth of a value that no schema describes. */
     private static final int DEEPEST = 32;
 
     private static final int LONGEST_INDENT = 20;
@@ -80,7 +80,7 @@ public final class JsonGrammar {
         return sequence(QUOTE, content, QUOTE);
     }
 
-    /** A string with a number of code points. */
+    /** A string of {@code least} to {@code most} code points. */
     static Grammar string(int least, int most) {
         return quoted(repeat(CHARACTER, least, most));
     }
@@ -88,8 +88,8 @@ public final class JsonGrammar {
     /**
      * An array of {@code least} to {@code most} items.
      *
-     * @param first the first items; at most {@code most}
-     * @param other each later item
+     * @param first the grammars of the leading items, at most {@code most} of them
+     * @param other the grammar of each later item
      */
     static Grammar array(List<Grammar> first, Grammar other, int least, int most) {
         if (most == 0) {

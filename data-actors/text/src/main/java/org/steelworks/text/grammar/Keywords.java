@@ -29,7 +29,10 @@ final class Keywords {
             List.of("minimum", "maximum", "exclusiveMinimum", "exclusiveMaximum", "multipleOf");
 
     private static final List<String> GENERAL = List.of("type", "enum", "const", "$ref", "allOf", "anyOf", "oneOf");
-    /** These depend on their neighbours, so they cannot move into another schema that has one of them. */
+    /**
+     * The meaning of these keywords depends on their siblings, so they cannot be merged into a schema that has one of
+     * them.
+     */
     private static final List<String> STRUCTURAL =
             List.of("properties", "additionalProperties", "patternProperties", "items", "prefixItems");
 
@@ -99,7 +102,10 @@ final class Keywords {
                 : name;
     }
 
-    /** One schema that requires both {@code inner} and the keywords {@code outer} that stand next to its {@code keyword}. */
+    /**
+     * Merges the subschema {@code inner} of {@code keyword} with that keyword's siblings, {@code outer}. The result
+     * requires both.
+     */
     static ObjectNode merged(ObjectNode outer, JsonNode inner, String keyword, String place) {
         ObjectNode merged = restricting(inner, place);
         boolean structured = hasAny(merged, STRUCTURAL);
@@ -124,7 +130,7 @@ final class Keywords {
                 && STRUCTURAL.stream().filter(schema::has).count() == 1;
     }
 
-    /** The value of a keyword that requires both given values, or null if none is known. */
+    /** Intersects two values of a keyword, or returns null if that is not supported. */
     private static JsonNode both(String name, JsonNode one, JsonNode other, String place) {
         if (one.isNumber() && other.isNumber() && name.matches("(min|max|exclusive).*")) {
             boolean greater = Double.isFinite(one.doubleValue() - other.doubleValue())
@@ -187,7 +193,7 @@ final class Keywords {
         return new POJONode(new Conditions(conditions));
     }
 
-    /** What a value of {@code pattern} requires; nothing if it is missing. */
+    /** The conditions in a value of {@code pattern}, or an empty list if it is missing. */
     static List<Condition> conditions(JsonNode pattern, String place) {
         if (pattern instanceof POJONode node && node.getPojo() instanceof Conditions conditions) {
             return conditions.all;

@@ -14,11 +14,11 @@ import org.apache.lucene.util.automaton.Transition;
 
 /** Lucene's operations on automata over code points. Those that can grow fast are checked against a limit before they run. */
 final class Languages {
-    /** The most states and transitions of one automaton. */
+    /** The limit on the states plus transitions of one automaton. */
     private static final int LARGEST = 400_000;
 
     private static final int MOST_STATES = 20_000;
-    /** The most transitions that determinizing or intersecting may visit. */
+    /** The maximum number of transitions that determinization or intersection may visit. */
     private static final int MOST_VISITS = 4_000_000;
     /** Lucene visits this many states for each unit of its work limit. */
     private static final int STATES_PER_UNIT = 10;
@@ -95,7 +95,7 @@ final class Languages {
                 most == Grammar.UNBOUNDED ? Operations.repeat(part, needed) : Operations.repeat(part, needed, most));
     }
 
-    /** A deterministic automaton without dead states. It is minimal where that is cheap. */
+    /** Determinizes an automaton and removes dead states. It is also minimized if that is cheap. */
     Automaton deterministic(Automaton given) {
         Automaton live = Operations.removeDeadStates(given);
         int ranges = live.getStartPoints().length;
@@ -129,7 +129,7 @@ final class Languages {
         return deterministic(Operations.intersection(one, other));
     }
 
-    /** The texts that a deterministic automaton does not accept. */
+    /** The complement of a deterministic automaton. */
     Automaton others(Automaton language) {
         Automaton all = deterministic(anyText());
         return language.getNumStates() == 0 ? all : both(all, Operations.complement(language, MOST_STATES));

@@ -19,7 +19,7 @@ import org.apache.lucene.util.automaton.Transition;
  */
 final class MatchingStrings {
     private static final int NEVER = Integer.MAX_VALUE;
-    /** The charge for turning one range of characters into bytes. */
+    /** The budget cost of converting one character range to bytes. */
     private static final int RANGE_STEPS = 20;
 
     private record Edge(Grammar character, int target) {}
@@ -30,7 +30,7 @@ final class MatchingStrings {
             if (strings.remaining(state, length) == 0) {
                 into.push(then);
             }
-            // lengths that no limit tells apart share a position
+            // Without a maximum, all lengths from the minimum upward share a position.
             int longer = strings.most == Grammar.UNBOUNDED ? Math.min(length + 1, strings.least) : length + 1;
             for (Edge edge : strings.edges.get(state)) {
                 if (strings.canFinish(edge.target, longer)) {
@@ -78,7 +78,7 @@ final class MatchingStrings {
         }
     }
 
-    /** Empty if there is no such string. */
+    /** Builds the grammar, or returns empty if no string satisfies the constraints. */
     static Optional<Grammar> grammar(Automaton language, int least, int most, Languages languages) {
         if (language.getNumStates() == 0) {
             return Optional.empty();
@@ -97,7 +97,7 @@ final class MatchingStrings {
         return remaining(state, length) != NEVER && remaining(state, length) <= most - length;
     }
 
-    /** Searches backwards from the accepting states. */
+    /** Computes each state's distance to an accepting state by a backward search. */
     private int[] distances(Automaton language) {
         Map<Integer, List<Integer>> sources = new HashMap<>();
         int[] distances = new int[edges.size()];
@@ -145,8 +145,8 @@ final class MatchingStrings {
     }
 
     /**
-     * The characters of a set from {@code base} on, as one of {@code count} byte values from {@code first} on and {@code tails}
-     * continuation bytes.
+     * Builds the UTF-8 byte grammars for the set's characters from {@code base} upward. Each is one of {@code count}
+     * byte values starting at {@code first}, followed by {@code tails} continuation bytes.
      */
     private static List<Grammar> bytes(UnicodeSet set, int base, int first, int count, int tails) {
         List<Grammar> options = new ArrayList<>();

@@ -8,8 +8,8 @@ import java.util.Optional;
 import java.util.stream.IntStream;
 
 /**
- * The multiples of a step between two bounds that are not negative, in exact decimal arithmetic. All three count in units of
- * the last of {@code decimals} decimals.
+ * The grammar of the multiples of a step between two non-negative bounds, in exact decimal arithmetic. The step and the
+ * bounds are fixed-point integers with {@code decimals} decimal places.
  */
 final class Multiples {
     private static final List<BigInteger> POWERS = IntStream.rangeClosed(0, NumberRange.DIGITS + NumberRange.DECIMALS)
@@ -59,7 +59,10 @@ final class Multiples {
                     .anyMatch(length -> canFinish(length, of.decimals + length - whole));
         }
 
-        /** Whether a number with {@code length} digits before the point fits, if its last {@code free} places are open. */
+        /**
+         * Whether a valid multiple exists with {@code length} digits before the point, if its last {@code free} digits
+         * can be chosen freely.
+         */
         private boolean canFinish(int length, int free) {
             BigInteger width = POWERS.get(free);
             BigInteger low = value.multiply(width);
@@ -71,10 +74,10 @@ final class Multiples {
     private final BigInteger most;
     private final int decimals;
     private final int digits;
-    /** For each number of decimals, the smallest multiple of the step that needs no more. */
+    /** For each number of decimal places, the smallest multiple of the step that can be written with that many. */
     private final List<BigInteger> steps;
 
-    /** @param digits the most digits of a number, before and after the point together */
+    /** @param digits the maximum number of digits, before and after the point together */
     Multiples(BigInteger least, BigInteger most, BigInteger step, int decimals, int digits) {
         this.least = least;
         this.most = most;
@@ -86,7 +89,7 @@ final class Multiples {
                 .toList();
     }
 
-    /** Empty if there is no such number. */
+    /** Builds the grammar, or returns empty if no multiple is in range. */
     Optional<Grammar> grammar() {
         Prefix empty = new Prefix(this, BigInteger.ZERO, 0, NO_POINT);
         Deque<Position> first = new ArrayDeque<>();

@@ -3,9 +3,10 @@ package org.steelworks.text.grammar;
 import java.nio.charset.StandardCharsets;
 
 /**
- * The start of a JSON value in a form that does not depend on white space, escapes or trailing zeros. Numbers have no exponent.
+ * A prefix of a JSON value in a canonical form that ignores whitespace, escapes and trailing zeros. Numbers have no
+ * exponent.
  *
- * @param text one character for each byte; later bytes only extend it
+ * @param text one character per byte. Later bytes only append to it
  * @param pending an unfinished escape, or a point and zeros that count only if another digit follows
  */
 record NormalText(String text, String pending, Within within) {

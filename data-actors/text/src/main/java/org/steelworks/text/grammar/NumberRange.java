@@ -16,9 +16,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** The grammar of the decimal numbers between two bounds, without an exponent. Bounds count in units of the last decimal. */
+/**
+ * The grammar of the decimal numbers between two bounds, without an exponent. The bounds are fixed-point integers, in
+ * units of the last decimal place.
+ */
 final class NumberRange {
-    /** The most digits before the point, so that every integer fits 64 bits. */
+    /** The maximum number of digits before the point, so that every integer fits in 64 bits. */
     static final int DIGITS = 18;
 
     static final int DECIMALS = 15;
@@ -104,7 +107,7 @@ final class NumberRange {
                 : bound.decimalValue();
     }
 
-    /** The first unit that meets a lower bound. */
+    /** The smallest fixed-point value that satisfies a lower bound. */
     private BigInteger units(BigDecimal bound, boolean exclusive) {
         if (exclusive && decimals == 0) {
             return bound.setScale(0, RoundingMode.FLOOR).toBigInteger().add(BigInteger.ONE);

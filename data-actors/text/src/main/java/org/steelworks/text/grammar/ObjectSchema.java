@@ -98,7 +98,7 @@ final class ObjectSchema {
         return JsonGrammar.object(members);
     }
 
-    /** All that applies to the value of a name. */
+    /** The combined schema for the value of the property with this name. */
     private JsonNode property(String name) {
         List<JsonNode> all = new ArrayList<>();
         boolean described = properties.has(name);
@@ -146,7 +146,7 @@ final class ObjectSchema {
         return JsonGrammar.enclosed("{", Distinct.of(entries, least, most, compiler.budget, place), least == 0, "}");
     }
 
-    /** The members whose keys match one pattern and no other; with null, those that match none. */
+    /** The entry for keys that match this pattern and no other. If the pattern is null, the keys must match none. */
     private Optional<Distinct.Entry> entry(String pattern, JsonNode value, String inner) {
         List<Condition> conditions = patterns.properties().stream()
                 .map(other -> new Condition(other.getKey(), other.getKey().equals(pattern)))

@@ -19,7 +19,7 @@ import org.apache.lucene.util.automaton.Transition;
  */
 final class PatternParser {
     private static final int DEEPEST = 50;
-    /** The charge for a look-up in Unicode's tables. */
+    /** The budget cost of a lookup in the Unicode tables. */
     private static final int TABLE_STEPS = 2000;
     // Until the whole pattern is read, the anchors are two characters that no text contains.
     private static final int START = Character.MIN_SURROGATE + 1;

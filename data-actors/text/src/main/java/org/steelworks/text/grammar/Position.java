@@ -12,7 +12,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/** One way to continue a text: a place within a part of a grammar, and what follows that part. Immutable. */
+/** One parser configuration: an offset within a part of a grammar, and the continuation after that part. Immutable. */
 final class Position {
     /** The end of the grammar. */
     static final Position END = new Position(Grammar.EMPTY, 0, null);
@@ -26,7 +26,7 @@ final class Position {
     private static final int KEY_BYTES = 40;
 
     private final Grammar part;
-    /** How many bytes, parts or repetitions are done. */
+    /** The number of bytes, parts or repetitions consumed. */
     private final int done;
 
     /** The state within a computed language, which replaces the part; otherwise null. */
@@ -107,7 +107,10 @@ final class Position {
         return edges;
     }
 
-    /** Positions that allow the same texts without a comma, and no more texts with one; see {@link Distinct.InKey}. */
+    /**
+     * Drops the tracked text of keys that are already unique. The result allows the same comma-free continuations, and
+     * a subset of those with a comma. See {@link Distinct.InKey}.
+     */
     static Set<Position> forgetful(Set<Position> positions) {
         return positions.stream()
                 .map(position -> position.progress instanceof Distinct.InKey key
@@ -155,7 +158,7 @@ final class Position {
                     into.push(then);
                 }
                 if (done < part.most) {
-                    // counts that no limit tells apart share a position
+                    // Without a maximum, all counts from the minimum upward share a position.
                     int count = part.most == Grammar.UNBOUNDED ? Math.min(done + 1, part.least) : done + 1;
                     into.push(new Position(part.parts.get(0), 0, advanced(count)));
                 }

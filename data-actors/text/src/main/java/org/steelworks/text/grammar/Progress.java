@@ -7,6 +7,9 @@ import java.util.Deque;
  * completed. Immutable. Equal states share their cached results.
  */
 interface Progress {
-    /** Adds the positions that follow without reading a byte. {@code then} follows the whole language. */
+    /**
+     * Adds the positions that are reachable without reading a byte. {@code then} is the continuation after the whole
+     * language.
+     */
     void expand(Position then, Deque<Position> into);
 }

@@ -28,7 +28,7 @@ final class References {
     private final List<Use> recursive = new ArrayList<>();
     /** The grammars of {@link #recursive} at the last finished level. */
     private List<Optional<Grammar>> inner = List.of();
-    /** Whether this is the first reading, which finds the recursive definitions. */
+    /** Whether this is the first pass, which finds the recursive definitions. */
     private boolean discovering = true;
 
     References(JsonNode root, Budget budget, BiFunction<JsonNode, String, Grammar> compiler) {
@@ -71,7 +71,7 @@ final class References {
             throw RefusedSchema.unsupported(place, "$ref", " to a recursive schema within uniqueItems: use a list");
         }
         if (discovering) {
-            // a refusal would hide the rest of the schema; the result of this reading is discarded
+            // Throwing here would hide the rest of the schema. The result of this pass is discarded.
             return JsonGrammar.VALUE;
         }
         int index = recursive.indexOf(use);

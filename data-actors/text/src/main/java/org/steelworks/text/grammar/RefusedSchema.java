@@ -3,7 +3,10 @@ package org.steelworks.text.grammar;
 import java.util.Optional;
 import java.util.function.Supplier;
 
-/** A JSON Schema cannot constrain an answer. The message gives the place in the schema, the reason and a remedy. */
+/**
+ * Thrown if a JSON Schema cannot be used for constrained decoding. The message gives the path in the schema, the reason
+ * and a remedy.
+ */
 public final class RefusedSchema extends RuntimeException {
     /** Why a schema is refused. */
     public enum Reason {

@@ -9,7 +9,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.apache.lucene.util.automaton.Automaton;
 import org.apache.lucene.util.automaton.Operations;
 
-/** Compiles {@code pattern}, {@code format} and lengths. A combination that occurs again costs nothing. */
+/** Compiles the {@code pattern}, {@code format} and length keywords of strings. Each combination is cached. */
 final class StringSchemas {
     private static final int LONGEST_PATTERN = 4096;
     /** The automata of the patterns of {@link Formats}. */

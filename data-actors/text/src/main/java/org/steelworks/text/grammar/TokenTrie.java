@@ -12,7 +12,7 @@ public final class TokenTrie {
     /** No tokens, for an automaton that only matches texts. */
     public static final TokenTrie NONE = new TokenTrie(List.of());
 
-    /** The ids in the order of their bytes. */
+    /** The token IDs, sorted by their bytes. */
     private final int[] ids;
     // The nodes in preorder: the byte, its index in the token, the node after the subtree, and the first of its ids.
     private final byte[] values;

@@ -1,8 +1,8 @@
 package org.steelworks.text.html;
 
 /**
- * HTML5's adoption agency: what the end tag of a formatting element does where it and other elements overlap. Moving
- * elements never changes the order of the text, so only the two lists are kept up.
+ * HTML5's adoption agency algorithm, which handles the end tag of a misnested formatting element. Moving elements never
+ * reorders the text, so only the stack of open elements and the list of formatting elements are updated.
  */
 record Adoption(OpenElements open, FormattingElements formatting) {
     private static final int OUTER_ROUNDS = 8;
@@ -20,7 +20,7 @@ record Adoption(OpenElements open, FormattingElements formatting) {
         }
     }
 
-    /** One round; whether there may be another. */
+    /** Runs one iteration of the outer loop, and returns whether to continue. */
     private boolean closeOnce(String name) {
         Element closed = formatting.last(name);
         if (closed == null) {
@@ -54,7 +54,10 @@ record Adoption(OpenElements open, FormattingElements formatting) {
         return true;
     }
 
-    /** Replaces the formatting elements between the two and drops the others; where the closed one's copy goes. */
+    /**
+     * Clones the formatting elements between {@code closed} and {@code block}, and drops the other elements there.
+     * Returns the bookmark at which to insert the clone of {@code closed}.
+     */
     private int copyBetween(Element closed, Element block) {
         int bookmark = formatting.indexOf(closed) + 1;
         Element last = block;
@@ -66,7 +69,7 @@ record Adoption(OpenElements open, FormattingElements formatting) {
             if (index < 0) {
                 open.remove(node);
             } else if (round > INNER_ROUNDS) {
-                // The engine leaves such an element open; HTML5 closes it.
+                // The Modest engine of selectolax leaves this element open, although HTML5 closes it.
                 formatting.removeAt(index);
                 bookmark -= index < bookmark ? 1 : 0;
             } else {

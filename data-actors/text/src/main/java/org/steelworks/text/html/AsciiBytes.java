@@ -31,7 +31,9 @@ final class AsciiBytes {
         return true;
     }
 
-    /** The bytes with ASCII letters in lower case, one character a byte: good for comparing names, not for showing. */
+    /**
+     * Lowercases ASCII letters and maps each byte to one character. The result is for comparing names, not for display.
+     */
     static String lowerCase(byte[] bytes, int from, int to) {
         byte[] name = new byte[to - from];
         for (int i = 0; i < name.length; i++) {

@@ -4,11 +4,11 @@ import java.util.Set;
 import org.steelworks.text.html.Element.Namespace;
 import org.steelworks.text.html.TokenSink.Content;
 
-/** The rules inside the body, where every tag is allowed. */
+/** HTML5's "in body" insertion mode. */
 record BodyRules(Tree tree, TreeBuilder rules) {
     private static final Set<String> ITEMS = Set.of("dd", "dt");
 
-    /** Whether the token is to be looked at again. */
+    /** Processes a token, and returns whether it must be reprocessed. */
     boolean apply(HtmlToken token) {
         return token.isClosing() ? end(token) : start(token);
     }
@@ -229,7 +229,7 @@ record BodyRules(Tree tree, TreeBuilder rules) {
                 insertVoid(token);
             }
             case "image" -> {
-                // The engine takes it for an img, but looks at that only outside tables.
+                // The Modest engine treats this tag as img, but only outside tables.
                 if (!tree.fosterParenting) {
                     tree.reconstructFormatting();
                     insertVoid(token);
@@ -318,7 +318,7 @@ record BodyRules(Tree tree, TreeBuilder rules) {
         }
     }
 
-    /** A new item closes the open one of its list. */
+    /** Starts a list item, which implicitly closes the open item of the same list. */
     private void item(HtmlToken token) {
         tree.framesetAllowed = false;
         Element open = token.name().equals("li") ? tree.open.last("li") : tree.open.last(ITEMS);

@@ -3,7 +3,7 @@ package org.steelworks.text.html;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
-/** A growing array of bytes that can be cut back. */
+/** A growable byte array that can be truncated. */
 final class ByteBuilder {
     private byte[] bytes;
     private int size;
@@ -20,12 +20,12 @@ final class ByteBuilder {
         size = length;
     }
 
-    /** Whether no character begins at that byte. */
+    /** Whether the byte at this index is a UTF-8 continuation byte. */
     boolean isInsideCharacter(int at) {
         return (bytes[at] & 0xC0) == 0x80;
     }
 
-    /** Cuts back to the first NUL from {@code start} on. */
+    /** Truncates at the first NUL at or after {@code start}. */
     void truncateAtNul(int start) {
         for (int i = start; i < size; i++) {
             if (bytes[i] == 0) {
@@ -65,7 +65,7 @@ final class ByteBuilder {
         }
     }
 
-    /** What the bytes are in UTF-8, with U+FFFD for what is broken. */
+    /** Decodes the bytes as UTF-8, with U+FFFD for invalid sequences. */
     @Override
     public String toString() {
         return new String(bytes, 0, size, StandardCharsets.UTF_8);

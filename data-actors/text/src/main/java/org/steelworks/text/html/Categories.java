@@ -6,7 +6,7 @@ import java.util.Map;
 import java.util.Set;
 import org.steelworks.text.html.Element.Namespace;
 
-/** Groups of elements that HTML5's tree construction looks for on the stack of open elements, as bits. */
+/** Bit flags for the element categories that HTML5's tree construction searches for on the stack of open elements. */
 final class Categories {
     static final int SPECIAL = 1;
     static final int SCOPE = 2;
@@ -14,13 +14,13 @@ final class Categories {
     static final int LIST_SCOPE = 8;
     static final int TABLE_SCOPE = 16;
 
-    /** Ends the search for an open list item that a new one closes. */
+    /** Elements that stop the search for an open list item to close. */
     static final int ITEM_SCOPE = 32;
 
-    /** Decides the insertion mode that is gone back to. */
+    /** Elements that determine the insertion mode when it is reset. */
     static final int MODE = 64;
 
-    /** How many groups there are. */
+    /** The number of categories. */
     static final int COUNT = 7;
 
     static final Set<String> MATHML_TEXT = Set.of("mi", "mo", "mn", "ms", "mtext");
@@ -38,7 +38,7 @@ final class Categories {
             words("select td th tr tbody tfoot thead caption colgroup table template head body frameset html");
     private static final Set<String> TRANSPARENT_TO_ITEMS = Set.of("address", "div", "p");
 
-    /** The groups of elements of HTML; of all others there are none. */
+    /** The category bits of HTML elements. Unlisted elements have none. */
     private static final Map<String, Integer> HTML = html();
 
     private Categories() {}
@@ -47,7 +47,7 @@ final class Categories {
         return Set.of(names.split(" "));
     }
 
-    /** The groups of an element. */
+    /** The category bits of an element. */
     static int of(String name, Namespace namespace) {
         if (namespace != Namespace.HTML) {
             boolean inside = namespace == Namespace.SVG

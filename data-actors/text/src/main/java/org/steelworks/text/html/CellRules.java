@@ -2,7 +2,9 @@ package org.steelworks.text.html;
 
 import java.util.List;
 
-/** The rules inside the cells and the caption of a table. Each method is one insertion mode. */
+/**
+ * The insertion modes for table cells and captions. Each mode's method returns whether the token must be reprocessed.
+ */
 record CellRules(Tree tree, TreeBuilder rules) {
     private static final List<String> CELLS = List.of("td", "th");
 
@@ -53,7 +55,7 @@ record CellRules(Tree tree, TreeBuilder rules) {
         };
     }
 
-    /** Leaves the cell that is open; whether there was one. */
+    /** Closes the open cell, and returns whether there was one. */
     private boolean leaveCell() {
         for (String name : CELLS) {
             if (tree.open.inScope(name, Categories.TABLE_SCOPE) != null) {

@@ -7,10 +7,12 @@ import java.util.List;
 import org.jsoup.nodes.Entities;
 
 /**
- * Turns the raw bytes of a text token into its text: line ends become {@code \n}, and character references are decoded
- * by HTML5's rules for text. Two habits of the engine are kept: a carriage return right before a reference swallows the
- * line feed right behind it, and a token that ends inside a longer name loses what follows the shorter one
- * ({@code &noti} is {@code ¬}).
+ * Decodes the raw bytes of a text token. Line breaks become {@code \n}, and character references follow HTML5's rules
+ * for text.
+ *
+ * <p>It reproduces two quirks of selectolax's Modest engine. A carriage return directly before a reference swallows a
+ * line feed directly after it. If a token ends in the middle of a longer entity name, the text after the shorter name
+ * is lost ({@code &noti} becomes {@code ¬}).
  */
 final class CharacterReferences {
     static final int REPLACEMENT = 0xFFFD;
@@ -56,14 +58,14 @@ final class CharacterReferences {
         return new TokenText(text.out.toArray());
     }
 
-    /** The text of {@code html[from, to)} where {@code &} has no meaning; NULs become U+FFFD. */
+    /** Decodes {@code html[from, to)} without interpreting {@code &}. NULs become U+FFFD. */
     static TokenText plain(byte[] html, int from, int to) {
         CharacterReferences text = new CharacterReferences(html, from, to, false);
         text.copy(from, to);
         return new TokenText(text.out.toArray());
     }
 
-    /** Whether nothing changes. */
+    /** Whether the range needs no decoding. */
     private static boolean isPlain(byte[] html, int from, int to) {
         for (int at = from; at < to; at++) {
             byte b = html[at];
@@ -112,7 +114,7 @@ final class CharacterReferences {
         out.append(html, run, end);
     }
 
-    /** Appends what stands at an ampersand; where to go on. */
+    /** Decodes the reference at an ampersand, and returns the offset at which to continue. */
     private int reference(int ampersand) {
         int mark = out.size();
         out.append('&');
@@ -178,7 +180,7 @@ final class CharacterReferences {
                 return end == to && startsLongerName(run) ? to : from + length;
             }
         }
-        // The first letter is copied apart from what follows, so that a line feed behind it is still "after" a return.
+        // Copy the first letter separately, so that a line feed after it still counts as following a carriage return.
         out.append(html[from]);
         return from + 1;
     }

@@ -2,7 +2,10 @@ package org.steelworks.text.html;
 
 import org.steelworks.text.html.TokenSink.Content;
 
-/** The rules outside the body: before it, in the head, behind it, and in framesets. Each method is one insertion mode. */
+/**
+ * The insertion modes before and after the body, in the head, and in framesets. Each mode's method returns whether the
+ * token must be reprocessed.
+ */
 record DocumentRules(Tree tree, TreeBuilder rules) {
 
     boolean initial(HtmlToken token) {
@@ -50,7 +53,7 @@ record DocumentRules(Tree tree, TreeBuilder rules) {
         };
     }
 
-    /** Leading white space goes, too. */
+    /** Also strips the leading whitespace of a text token. */
     private static boolean isIgnoredBeforeHead(HtmlToken token) {
         if (token.isText() && !token.isBlank()) {
             token.text().splitLeadingSpace();
@@ -189,7 +192,7 @@ record DocumentRules(Tree tree, TreeBuilder rules) {
         return true;
     }
 
-    /** Inside an element whose content is text. */
+    /** The insertion mode inside a text-only element. */
     boolean text(HtmlToken token) {
         if (token.isClosing() || token.name().equals(HtmlToken.END)) {
             tree.open.pop();

@@ -3,9 +3,9 @@ package org.steelworks.text.html;
 import java.util.List;
 import java.util.Set;
 
-/** An element of the tree: no children, only what decides where the next text goes. */
+/** An HTML element. It stores no children, only the state needed to position the next text. */
 final class Element {
-    /** Not on the stack of open elements. */
+    /** The {@link #index} of an element that is not on the stack of open elements. */
     static final int CLOSED = -1;
 
     private static final Set<String> WITH_ATTRIBUTES = Set.of(
@@ -34,16 +34,16 @@ final class Element {
     /** The element's slot in the stack of open elements. */
     int index = CLOSED;
 
-    /** The same for elements of SVG and MathML that no element of HTML stands between on the stack. */
+    /** An ID shared by consecutive SVG and MathML elements on the stack, with no HTML element between them. */
     int run;
 
-    /** Whether the list of active formatting elements has it. */
+    /** Whether it is in the list of active formatting elements. */
     boolean formatting;
 
-    /** Where the element's next text goes: right before this piece; null outside the body. */
+    /** The element's next text is inserted directly before this piece. Null outside the body. */
     TextPiece place;
 
-    /** The text node that is the last child, null if the last child is none. */
+    /** The last child if it is a text node, and otherwise null. */
     TextPiece lastText;
 
     /** For a table, the empty piece that stands for its start; null outside the body. */
@@ -68,7 +68,7 @@ final class Element {
         return WITH_ATTRIBUTES.contains(name);
     }
 
-    /** The same HTML element anew, not open and without text. */
+    /** Returns a new HTML element with the same name and attributes. It is not open and has no text. */
     Element copy() {
         return new Element(name, Namespace.HTML, attributes, categories);
     }
@@ -102,12 +102,12 @@ final class Element {
         return (categories & category) != 0;
     }
 
-    /** Whether text and most tags inside are HTML although the element is of MathML. */
+    /** Whether this is a MathML text integration point, in which text and most tags are parsed as HTML. */
     boolean isTextPoint() {
         return namespace == Namespace.MATHML && Categories.MATHML_TEXT.contains(name);
     }
 
-    /** Whether the content is HTML although the element is of SVG or MathML. */
+    /** Whether this is an HTML integration point: an SVG or MathML element whose content is parsed as HTML. */
     boolean isHtmlPoint() {
         if (namespace == Namespace.SVG) {
             return Categories.SVG_HTML.contains(name);

@@ -3,13 +3,13 @@ package org.steelworks.text.html;
 import java.util.Set;
 import org.steelworks.text.html.Element.Namespace;
 
-/** The rules inside SVG and MathML. */
+/** HTML5's parsing rules for foreign content, which is SVG and MathML. */
 record ForeignRules(Tree tree, TreeBuilder rules) {
     private static final Set<String> BREAK_OUT = Categories.words(
             "b big blockquote body br center code dd div dl dt em embed h1 h2 h3 h4 h5 h6 head hr i img li listing menu"
                     + " meta nobr ol p pre ruby s small span strong strike sub sup table tt u ul var");
 
-    /** Whether the token is to be looked at again. */
+    /** Processes a token, and returns whether it must be reprocessed. */
     boolean apply(HtmlToken token) {
         if (token.isClosing()) {
             return end(token);

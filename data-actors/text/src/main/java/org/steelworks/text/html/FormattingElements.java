@@ -6,10 +6,12 @@ import java.util.Deque;
 import java.util.List;
 
 /**
- * The list of active formatting elements, cut at its markers; only what is behind the last marker is ever looked at. It
- * forgets the oldest element rather than hold more than {@link #LIMIT} behind one marker: every paragraph of a document
- * that leaves formatting open opens all of it again, and without a limit the cost of that grows with the square of the
- * document. What is forgotten can show only in where white space between the rows of a table goes.
+ * HTML5's list of active formatting elements, split into sections at its markers. Only the last section is ever
+ * searched.
+ *
+ * <p>A section holds at most {@link #LIMIT} elements, and then drops the oldest. Each paragraph reopens all unclosed
+ * formatting elements, so an unlimited list would take quadratic time. Dropping an element can only affect the position
+ * of whitespace between table rows.
  */
 final class FormattingElements {
     static final int LIMIT = 32;
@@ -26,7 +28,7 @@ final class FormattingElements {
         sections.push(new ArrayList<>());
     }
 
-    /** Forgets everything up to the last marker, and the marker. */
+    /** Removes the last marker and all elements after it. */
     void clearToMark() {
         sections.pop().forEach(element -> element.formatting = false);
         if (sections.isEmpty()) {
@@ -34,12 +36,12 @@ final class FormattingElements {
         }
     }
 
-    /** The elements behind the last marker, oldest first; a view. */
+    /** A view of the elements after the last marker, oldest first. */
     List<Element> recent() {
         return sections.peek();
     }
 
-    /** The newest element of that name behind the last marker, null if there is none. */
+    /** The newest element with this name after the last marker, or null. */
     Element last(String name) {
         List<Element> recent = recent();
         for (int i = recent.size() - 1; i >= 0; i--) {
@@ -50,7 +52,7 @@ final class FormattingElements {
         return null;
     }
 
-    /** Adds an element; the oldest of three like it goes. */
+    /** Adds an element. If there are already three equal ones, the oldest of them is removed. */
     void add(Element element) {
         List<Element> recent = recent();
         int equal = 0;
@@ -86,7 +88,7 @@ final class FormattingElements {
         return true;
     }
 
-    /** The element's place behind the last marker, -1 if it is not there. */
+    /** The element's index after the last marker, or -1. */
     int indexOf(Element element) {
         return element.formatting ? recent().lastIndexOf(element) : -1;
     }

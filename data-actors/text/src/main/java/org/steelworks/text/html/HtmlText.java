@@ -12,10 +12,11 @@ public final class HtmlText {
     private HtmlText() {}
 
     /**
-     * All text nodes below the body of the HTML5 document, in document order and with nothing between them; the argument
-     * itself when nothing changes. Any text is a document. Equal to {@code HTMLParser(html).text()} of selectolax 0.3.21
-     * with its "Modest" engine, that engine's departures from HTML5 included; lone surrogates are dropped. The cost is
-     * linear in the length of the document, however deep its elements nest.
+     * Concatenates all text nodes in the body of an HTML5 document, in document order. Accepts any input, drops lone
+     * surrogates, and returns the same instance if nothing changes. Takes linear time at any nesting depth.
+     *
+     * <p>The result equals {@code HTMLParser(html).text()} of selectolax 0.3.21 with its Modest engine, including that
+     * engine's deviations from HTML5.
      */
     public static String body(String html) {
         char[] chars = html.toCharArray();
@@ -32,7 +33,7 @@ public final class HtmlText {
         return text.equals(html) ? html : text;
     }
 
-    /** Whether there is no mark-up, so that only the white space in front changes. */
+    /** Whether the text has no markup, so that parsing would only strip leading whitespace. */
     private static boolean isPlain(char[] html) {
         for (int i = 0; i < html.length; i++) {
             char c = html[i];
@@ -52,7 +53,7 @@ public final class HtmlText {
         return true;
     }
 
-    /** Whether what stands behind a {@code <} may make it more than text; at the end of a text it does. */
+    /** Whether the character after a {@code <} may start markup. Also true at the end of the text. */
     private static boolean beginsMarkup(char[] html, int at) {
         return at == html.length
                 || AsciiBytes.isLetter(html[at])

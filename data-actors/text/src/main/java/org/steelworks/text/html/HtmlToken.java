@@ -3,8 +3,8 @@ package org.steelworks.text.html;
 import java.util.List;
 
 /**
- * What the tokenizer hands to the tree: a tag, or one of the pseudo names below, which no tag can have. A text can be
- * {@code closing} too: the name of an end tag that the document breaks off in is such a text, which nothing shows.
+ * A token for the tree builder. Its name is a tag name or one of the pseudo names below, which no tag can have. A text
+ * token can also be {@code closing}: the name of a truncated end tag becomes such a token, and is never output.
  */
 final class HtmlToken {
     static final String TEXT = "#text";
@@ -42,14 +42,14 @@ final class HtmlToken {
         return new HtmlToken(pseudoName, false, false, false, false, null, List.of());
     }
 
-    /** @param attributes names in lower case and values, in turn */
+    /** @param attributes alternating lowercase names and values */
     static HtmlToken tag(String name, boolean closing, boolean selfClosing, List<String> attributes) {
         return new HtmlToken(name, closing, selfClosing, false, false, null, attributes);
     }
 
     /**
-     * @param blank whether the tokenizer takes it for white space
-     * @param nul whether it has a NUL outside any special content
+     * @param blank whether the tokenizer classifies the text as whitespace
+     * @param nul whether it is ordinary (not raw) text that contains a NUL
      */
     static HtmlToken text(TokenText text, boolean closing, boolean blank, boolean nul) {
         return new HtmlToken(TEXT, closing, false, blank, nul, text, List.of());

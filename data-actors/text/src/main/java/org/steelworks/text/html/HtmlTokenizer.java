@@ -5,9 +5,9 @@ import java.util.List;
 import org.steelworks.text.html.TokenSink.Content;
 
 /**
- * HTML5's tokenizer over UTF-8 bytes, in one pass, with the engine's own rules where a document breaks off: inside the
- * name of a tag, the name is text; inside a quoted attribute, the tag is dropped; behind a lone {@code <}, all text since
- * the last tag is taken for a tag's name.
+ * A single-pass HTML5 tokenizer over UTF-8 bytes. It handles truncated documents like selectolax's Modest engine. A
+ * truncated tag name becomes text. A tag that ends inside a quoted attribute is dropped. After a final {@code <}, all
+ * text since the last tag becomes a tag name.
  */
 final class HtmlTokenizer {
     private static final String OPENS_CDATA = "[CDATA[";
@@ -25,7 +25,7 @@ final class HtmlTokenizer {
     private boolean blank = true;
     private boolean nul;
 
-    /** Whether the text since the last token has been given up: a name or an empty CDATA section took its place. */
+    /** Whether the text since the last token is discarded, which happens after an empty CDATA section. */
     private boolean lost;
 
     private HtmlTokenizer(byte[] html, TokenSink sink) {
@@ -33,7 +33,7 @@ final class HtmlTokenizer {
         this.sink = sink;
     }
 
-    /** Hands every token of the document to the sink, the end included. */
+    /** Passes every token to the sink, including the end-of-document token. */
     static void run(byte[] html, TokenSink sink) {
         HtmlTokenizer tokenizer = new HtmlTokenizer(html, sink);
         while (tokenizer.at < html.length) {
@@ -45,7 +45,7 @@ final class HtmlTokenizer {
         sink.accept(HtmlToken.of(HtmlToken.END));
     }
 
-    /** Reads text and the markup behind it; the name of a start tag whose content is not markup, else null. */
+    /** Reads text and the markup after it. Returns the tag name if it opens a text-only element, and otherwise null. */
     private String next() {
         while (at < html.length) {
             if (html[at] != '<') {
@@ -98,7 +98,7 @@ final class HtmlTokenizer {
         return null;
     }
 
-    /** Passes over text up to the next {@code <}. */
+    /** Scans text up to the next {@code <}. */
     private void data() {
         int end = at;
         for (; end < html.length && html[end] != '<'; end++) {
@@ -121,14 +121,14 @@ final class HtmlTokenizer {
         }
     }
 
-    /** Hands over the text up to {@code end}, unless there is none. */
+    /** Emits the pending text up to {@code end}, if there is any. */
     private void flush(int end) {
         if (!lost && end > from) {
             emit(HtmlToken.text(CharacterReferences.decode(html, from, end, true), false, blank, nul));
         }
     }
 
-    /** Hands a token over; what follows is new text. */
+    /** Emits a token and starts a new text run. */
     private void emit(HtmlToken token) {
         content = sink.accept(token);
         from = at;
@@ -137,7 +137,7 @@ final class HtmlTokenizer {
         lost = false;
     }
 
-    /** Reads a tag from its name on. */
+    /** Reads a tag, starting at its name. */
     private String tag(boolean closing) {
         while (at < html.length && !AsciiBytes.isSpace(html[at]) && html[at] != '/' && html[at] != '>') {
             at++;
@@ -152,7 +152,7 @@ final class HtmlTokenizer {
         return attributes(AsciiBytes.lowerCase(html, from, at), closing);
     }
 
-    /** Reads a tag behind its name. */
+    /** Reads the rest of a tag after its name. */
     private String attributes(String name, boolean closing) {
         TagReader reader = new TagReader(html, at, Element.keepsAttributes(name));
         boolean whole = reader.read();
@@ -180,7 +180,10 @@ final class HtmlTokenizer {
         }
     }
 
-    /** Fewer than seven bytes behind {@code <!}: what follows the comment is text, whatever it looks like. */
+    /**
+     * Handles a {@code <!} with fewer than seven bytes after it. Everything after the bogus comment is text, even if it
+     * looks like markup.
+     */
     private void shortDeclaration() {
         bogusComment();
         if (at < html.length) {
@@ -198,7 +201,9 @@ final class HtmlTokenizer {
         emit(HtmlToken.of(HtmlToken.COMMENT));
     }
 
-    /** Reads a comment behind its {@code <!--}: it ends at {@code -->}, {@code --!>}, or at once at a {@code >}. */
+    /**
+     * Reads a comment after its {@code <!--}. It ends at {@code -->}, at {@code --!>}, or at an immediate {@code >}.
+     */
     private void comment() {
         CommentState state = CommentState.START;
         while (at < html.length) {
@@ -211,7 +216,7 @@ final class HtmlTokenizer {
         emit(HtmlToken.of(HtmlToken.COMMENT));
     }
 
-    /** Skips a doctype; one that goes on with fewer than six bytes behind its name takes them all. */
+    /** Skips a doctype. If it continues after its name and fewer than six bytes remain, it consumes them all. */
     private void doctype() {
         at = skipSpace(from + DOCTYPE.length());
         while (at < html.length && html[at] != '>' && !AsciiBytes.isSpace(html[at])) {
@@ -236,7 +241,10 @@ final class HtmlTokenizer {
         return end;
     }
 
-    /** Reads a CDATA section. Its references are decoded; behind an empty one, the text up to the next tag is lost. */
+    /**
+     * Reads a CDATA section and decodes its references. After an empty section, the text up to the next tag is
+     * discarded.
+     */
     private void section() {
         int text = from + OPENS_CDATA.length();
         int end = text;
@@ -277,8 +285,9 @@ final class HtmlTokenizer {
     }
 
     /**
-     * Reads the content of an element like {@code textarea} or {@code style}. An end tag of another element turns
-     * references on; and behind one, a document that breaks off with {@code <} or inside an end tag loses the content.
+     * Reads the content of an element such as {@code textarea} or {@code style}. Another element's end tag enables
+     * reference decoding. After such a tag, the content is lost if the document ends with {@code <} or inside an end
+     * tag.
      */
     private String unmarked(String name) {
         int text = at;

@@ -8,9 +8,8 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * The stack of open elements. What the rules search it for is kept in lists of its own, so that a step costs no more in a
- * deep tree. Elements taken out of the middle leave a hole in the stack and stay in the list of their name until they are
- * its last.
+ * HTML5's stack of open elements. It is indexed by name and category, so lookups do not slow down with depth. An
+ * element removed from the middle leaves a null slot, and stays in the name index until it reaches the end of its list.
  */
 final class OpenElements {
     private static final List<Element> NONE = List.of();
@@ -75,7 +74,7 @@ final class OpenElements {
         }
     }
 
-    /** Takes the top element off, unless it is the root. */
+    /** Pops the top element, unless it is the root. */
     void pop() {
         if (size > 1) {
             remove(current());
@@ -111,20 +110,23 @@ final class OpenElements {
         return element.isHtml() ? html : foreign;
     }
 
-    /** Takes elements off up to the element, included, but never the root. */
+    /** Pops elements up to and including this one, but never the root. */
     void popThrough(Element element) {
         while (size > 1 && element.index != Element.CLOSED) {
             pop();
         }
     }
 
-    /** Takes elements off up to the last HTML element of that name, included; all but the root if there is none. */
+    /**
+     * Pops up to and including the topmost HTML element with this name. If there is none, pops everything except the
+     * root.
+     */
     void popThrough(String name) {
         Element last = last(name);
         popThrough(last == null ? root() : last);
     }
 
-    /** Takes elements off until an HTML element of these names is on top, or the root. */
+    /** Pops until the top is an HTML element with one of these names, or the root. */
     void popTo(Set<String> names) {
         while (size > 1 && !current().isOneOf(names)) {
             pop();
@@ -221,7 +223,10 @@ final class OpenElements {
         insert(html.get(by.name()), by);
     }
 
-    /** Takes a formatting element out and puts a new one right above {@code under}, which must be above the first. */
+    /**
+     * Removes the formatting element {@code out}, and inserts {@code in} directly above {@code under}, which must be
+     * above {@code out}.
+     */
     void move(Element out, Element in, Element under) {
         int top = under.index;
         int bottom = out.index;

@@ -1,8 +1,9 @@
 package org.steelworks.text.html;
 
 /**
- * Finds the end tag of a script: comments hide end tags of scripts opened inside them. The automaton is HTML5's, with
- * the engine's way of leaving a state: a name that is no {@code script} costs the character behind it.
+ * Finds the end tag of a script with HTML5's script data states. Inside a comment, a nested script's end tag does not
+ * end the outer script. As in selectolax's Modest engine, a tag name other than {@code script} also consumes the
+ * character after it.
  */
 final class ScriptScanner {
     private static final String SCRIPT = "script";
@@ -16,7 +17,7 @@ final class ScriptScanner {
         at = from;
     }
 
-    /** The position right behind the end tag's name; -1 if the script has no end. */
+    /** The offset after the end tag's name, or -1 if the script has no end tag. */
     int endOfName() {
         State state = State.PLAIN;
         while (at < html.length) {
@@ -102,8 +103,8 @@ final class ScriptScanner {
     }
 
     /**
-     * Reads letters; whether they are {@code script} and white space, a slash or {@code >} follows. If so, the position
-     * is behind the name; otherwise behind what the name cost.
+     * Reads a tag name, and returns whether it is {@code script} followed by whitespace, a slash or {@code >}. On a
+     * match it stops after the name. For another name it also consumes that delimiter.
      */
     private boolean nameEnds() {
         int from = at;

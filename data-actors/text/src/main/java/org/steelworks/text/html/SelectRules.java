@@ -1,6 +1,9 @@
 package org.steelworks.text.html;
 
-/** The rules inside lists of options and inside templates. Each method is one insertion mode. */
+/**
+ * The insertion modes inside {@code select} and {@code template}. Each mode's method returns whether the token must be
+ * reprocessed.
+ */
 record SelectRules(Tree tree, TreeBuilder rules) {
 
     boolean inSelect(HtmlToken token) {
@@ -68,7 +71,7 @@ record SelectRules(Tree tree, TreeBuilder rules) {
         }
     }
 
-    /** Closes the select if only options are open inside; whether there was one. */
+    /** Closes the select if only options are open inside it, and returns whether it did. */
     private boolean closeSelect() {
         Element select = tree.open.current();
         while (select.is("option") || select.is("optgroup")) {
@@ -110,7 +113,7 @@ record SelectRules(Tree tree, TreeBuilder rules) {
             case "col" -> goOn(Mode.IN_COLUMN_GROUP);
             case "tr" -> goOn(Mode.IN_TABLE_BODY);
             case "td", "th" -> goOn(Mode.IN_ROW);
-            // Nothing that follows could show any more.
+            // At the end of the document, no further step can affect the text.
             case HtmlToken.END -> false;
             default -> goOn(Mode.IN_BODY);
         };

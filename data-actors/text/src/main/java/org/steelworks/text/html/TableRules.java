@@ -4,7 +4,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 
-/** The rules between the cells of a table. Each method is one insertion mode. */
+/**
+ * The insertion modes inside a table but outside its cells. Each mode's method returns whether the token must be
+ * reprocessed.
+ */
 final class TableRules {
     private static final Set<String> BODIES = Set.of("tbody", "tfoot", "thead");
     private static final Set<String> TABLE_CONTEXT = Set.of("table", "template", "html");
@@ -110,14 +113,14 @@ final class TableRules {
         return true;
     }
 
-    /** What has no place in a table goes before it. */
+    /** Foster parenting: content that is not allowed in a table is inserted before it. */
     private void foster(HtmlToken token) {
         tree.fosterParenting = true;
         rules.inBody(token);
         tree.fosterParenting = false;
     }
 
-    /** Text is held until it is known whether all of it is white space, which may stay. */
+    /** Buffers consecutive text. It stays in the table only if all of it is whitespace. */
     boolean inTableText(HtmlToken token) {
         if (token.isText()) {
             if (token.hasNul()) {

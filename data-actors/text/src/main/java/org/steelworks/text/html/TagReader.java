@@ -4,7 +4,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Reads one tag from behind its name to its end. */
+/** Parses the attributes of one tag, from the end of its name to the closing bracket. */
 final class TagReader {
     private final byte[] html;
     private final boolean keep;
@@ -14,8 +14,8 @@ final class TagReader {
     private int nameFrom;
 
     /**
-     * @param from the first byte behind the name
-     * @param keep whether the attributes are wanted
+     * @param from the offset after the tag name
+     * @param keep whether to collect the attributes
      */
     TagReader(byte[] html, int from, boolean keep) {
         this.html = html;
@@ -23,7 +23,7 @@ final class TagReader {
         at = from;
     }
 
-    /** Reads on; false where the document breaks off in a way that drops the tag. */
+    /** Reads the rest of the tag. Returns false if the document is truncated in a way that drops the tag. */
     boolean read() {
         State state = State.BEHIND_NAME;
         while (at < html.length) {
@@ -111,7 +111,7 @@ final class TagReader {
         }
     }
 
-    /** Notes the name or value that ends here. */
+    /** Records the attribute name or value that ends at the current offset. */
     private void leave(State state) {
         if (!keep) {
             return;
@@ -125,7 +125,7 @@ final class TagReader {
         }
     }
 
-    /** The first byte behind the tag. */
+    /** The offset after the tag. */
     int end() {
         return at;
     }
@@ -134,7 +134,7 @@ final class TagReader {
         return selfClosing;
     }
 
-    /** Names in lower case and values, in turn; empty if they are not wanted. */
+    /** Alternating lowercase names and values. Empty if attributes are not collected. */
     List<String> attributes() {
         return attributes;
     }

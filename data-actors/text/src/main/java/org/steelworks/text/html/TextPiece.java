@@ -8,16 +8,16 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 
-/** A text node, or a place in the order of text nodes. */
+/** A text node or position marker in a circular linked list, in document order. */
 final class TextPiece {
-    /** In a decoded text it stands for broken bytes, or for itself. */
+    /** In decoded text, this character is either literal or the result of invalid bytes. */
     private static final char REPLACEMENT = '\uFFFD';
 
     private final List<TokenText> texts = new ArrayList<>(1);
     private TextPiece previous;
     private TextPiece next;
 
-    /** The end of an empty list. */
+    /** Creates the sentinel of an empty list. */
     static TextPiece endOfList() {
         TextPiece end = new TextPiece();
         end.previous = end;
@@ -39,7 +39,7 @@ final class TextPiece {
         texts.add(text);
     }
 
-    /** The text of all pieces of the list that this is the end of; of each, what stands before its first NUL. */
+    /** Concatenates all pieces of the list whose sentinel this is. Each piece is truncated at its first NUL. */
     String listText() {
         ByteBuilder all = new ByteBuilder(256);
         boolean whole = true;
@@ -52,7 +52,7 @@ final class TextPiece {
         return whole && text.indexOf(REPLACEMENT) < 0 ? text : textByPieces();
     }
 
-    /** What is broken in one piece does not become whole with the next. */
+    /** Decodes each piece separately, so that a truncated character cannot combine with the next piece. */
     private String textByPieces() {
         StringBuilder out = new StringBuilder();
         for (TextPiece piece = next; piece != this; piece = piece.next) {
@@ -71,7 +71,7 @@ final class TextPiece {
         out.truncateAtNul(start);
     }
 
-    /** Moving bytes over NULs can break characters; what is broken is left out. */
+    /** Decodes UTF-8 and drops invalid bytes, which {@link TokenText#dropNuls} can produce. */
     private static CharBuffer decode(ByteBuffer bytes) {
         try {
             return StandardCharsets.UTF_8

@@ -1,14 +1,14 @@
 package org.steelworks.text.html;
 
-/** Takes the tokens of a document in order. */
+/** Receives the tokens of a document in order. */
 interface TokenSink {
-    /** How the document is to be read behind this token. */
+    /** Processes a token, and returns how to tokenize the input after it. */
     Content accept(HtmlToken token);
 
     /** Whether the current element is one of SVG or MathML, where CDATA sections are text. */
     boolean isForeign();
 
-    /** What the bytes that follow are. */
+    /** The tokenizer's content modes. {@code ESCAPABLE} is HTML5's RCDATA, and {@code RAW} is RAWTEXT. */
     enum Content {
         DATA,
         ESCAPABLE,

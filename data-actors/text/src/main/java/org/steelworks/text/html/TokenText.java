@@ -3,15 +3,15 @@ package org.steelworks.text.html;
 import java.util.Arrays;
 
 /**
- * The decoded UTF-8 bytes of one text token. The engine keeps them in a C string with a length of its own: the bytes
- * behind {@link #end} are no part of the text, but are read as such in a text node of one token.
+ * The decoded UTF-8 bytes of one text token. The Modest engine of selectolax stores them as a C string with a separate
+ * length. As a result, stale bytes after {@link #end} appear in the output if a text node has only this token.
  */
 final class TokenText {
     private final byte[] bytes;
     private int start;
     private int end;
 
-    /** Takes the array over. */
+    /** Takes ownership of the array. */
     TokenText(byte[] bytes) {
         this.bytes = bytes;
         end = bytes.length;
@@ -29,7 +29,7 @@ final class TokenText {
         start++;
     }
 
-    /** Removes the leading white space and gives it back; null where there is none. */
+    /** Removes and returns the leading whitespace, or returns null if there is none. */
     TokenText splitLeadingSpace() {
         int text = start;
         while (text < end && AsciiBytes.isSpace(bytes[text])) {
@@ -44,8 +44,8 @@ final class TokenText {
     }
 
     /**
-     * Removes NULs the way the engine does: runs of other bytes move left inside the array, by one byte less than they
-     * should from the second run of several NULs on, and what they leave behind the new end stays there.
+     * Removes NULs in place, reproducing a bug of the Modest engine. Its left shift counts each earlier run of NULs as
+     * one byte, which is too little after a run of several NULs. Stale bytes remain after the new end.
      */
     void dropNuls() {
         int size = end - start;
@@ -81,7 +81,7 @@ final class TokenText {
         return new TokenText(out.toArray());
     }
 
-    /** Appends the text; where it is {@code alone} in its node, also what lies behind its end. */
+    /** Appends the text. If it is {@code alone} in its node, the stale bytes after its end are appended too. */
     void appendTo(ByteBuilder out, boolean alone) {
         out.append(bytes, start, alone ? bytes.length : end);
     }

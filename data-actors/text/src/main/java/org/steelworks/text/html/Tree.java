@@ -7,7 +7,7 @@ import java.util.Set;
 import org.steelworks.text.html.Element.Namespace;
 import org.steelworks.text.html.TokenSink.Content;
 
-/** What the rules of tree construction share: the lists of elements, the insertion mode, and where text goes. */
+/** The shared state of tree construction: the element lists, the insertion mode and the text insertion points. */
 final class Tree {
     private static final Set<String> TABLE_PARTS = Set.of("table", "tbody", "tfoot", "thead", "tr");
     private static final Set<String> IMPLIED =
@@ -49,7 +49,7 @@ final class Tree {
         open.pop();
     }
 
-    /** Inserts an element at the current place and opens it. */
+    /** Inserts an element at the current insertion point, and pushes it onto the stack. */
     Element insert(Element element) {
         Element parent = open.current();
         if (parent != null) {
@@ -69,7 +69,8 @@ final class Tree {
             if (element.is("table")) {
                 element.start = element.place.insertBefore();
             } else if (isTablePart(element) && parent.is("template")) {
-                // What has no place in a table goes to the end of the template, but this part stays open before it.
+                // Foster-parented content goes to the end of the template, so this table part needs its own insertion
+                // point before it.
                 element.place = element.place.insertBefore();
             }
         }
@@ -84,7 +85,7 @@ final class Tree {
         element.place = body;
     }
 
-    /** A comment keeps the texts on its two sides apart. */
+    /** Ends the current text node, as a comment node would. */
     void insertComment() {
         Element parent = open.current();
         if (parent != null) {
@@ -134,7 +135,7 @@ final class Tree {
         return fosterParenting && parent.isOneOf(TABLE_PARTS);
     }
 
-    /** The table that what is inserted goes before; null if it goes into an element. */
+    /** The table before which foster parenting inserts content, or null if the content goes into an element. */
     private Element fosteringTable(Element parent) {
         if (!isFostering(parent)) {
             return null;
@@ -164,7 +165,7 @@ final class Tree {
         return element != null && element.isOneOf(TABLE_PARTS);
     }
 
-    /** Opens the formatting elements again that were closed by other elements' ends. */
+    /** Reopens the formatting elements that other elements' end tags have closed. */
     void reconstructFormatting() {
         List<Element> recent = formatting.recent();
         int first = recent.size();
@@ -176,7 +177,7 @@ final class Tree {
         }
     }
 
-    /** Closes elements whose end tags may be missing, but not one of the name. */
+    /** Generates implied end tags, except for the element with the given name. */
     void closeImplied(String except) {
         while (open.current() != null
                 && IMPLIED.contains(open.current().name())
@@ -203,7 +204,7 @@ final class Tree {
         }
     }
 
-    /** The mode that the open elements ask for. */
+    /** Resets the insertion mode from the stack of open elements. */
     void resetMode() {
         Element last = open.last(Categories.MODE);
         mode = last == null ? Mode.IN_BODY : modeInside(last);
@@ -233,7 +234,7 @@ final class Tree {
         };
     }
 
-    /** Inserts an element whose content is text, and reads that. */
+    /** Inserts a text-only element, and switches the tokenizer to its content mode. */
     void insertTextElement(HtmlToken token, Content inside) {
         insert(token);
         originalMode = mode;

@@ -37,7 +37,7 @@ final class TreeBuilder implements TokenSink {
         return tree.content;
     }
 
-    /** The first newline of a {@code pre} or {@code textarea} is dropped; whether that is the whole text. */
+    /** Drops the first newline of a {@code pre} or {@code textarea}, and returns whether the token is now empty. */
     private boolean isSwallowedNewline(HtmlToken token) {
         if (!tree.dropsNewline) {
             return false;
@@ -69,7 +69,7 @@ final class TreeBuilder implements TokenSink {
                 || current.isHtmlPoint();
     }
 
-    /** Applies the rules of the current mode; whether the token is to be looked at again. */
+    /** Applies the current insertion mode, and returns whether the token must be reprocessed. */
     boolean apply(HtmlToken token) {
         return switch (tree.mode) {
             case INITIAL -> document.initial(token);

@@ -4,10 +4,10 @@ import java.util.List;
 import org.steelworks.text.bpe.MergeList;
 
 /**
- * What a tokenizer learned.
+ * The result of BPE training.
  *
- * @param tokens by id, written in the characters that show bytes
- * @param merges those to be applied first in front
+ * @param tokens the tokens by ID, in the byte-level alphabet
+ * @param merges the merges, highest priority first
  */
 public record LearnedMerges(List<String> tokens, MergeList merges) {
     public LearnedMerges {

@@ -15,18 +15,20 @@ import org.steelworks.text.bpe.ByteAlphabet;
 import org.steelworks.text.bpe.MergeList;
 
 /**
- * Byte-pair encoding's search: joins the pair that is met most often, again and again. Gives the merges that Hugging Face's
- * trainer gives for the same words, also where two ways lead to one token, which that trainer counts in a way of its own: a
- * pair that such a token makes anew is merged once for each time it was queued, and keeps its last place.
+ * The BPE training loop, which repeatedly merges the most frequent pair. It learns the same merges as Hugging Face's
+ * trainer does for the same words.
+ *
+ * <p>That includes a quirk for tokens that two different merges produce. A pair that such a token recreates is merged
+ * once for each time it was queued, and keeps its last position in the merge list.
  */
 public final class MergeSearch {
     private static final int BYTES = 256;
     private static final int PROGRESS_EVERY = 64;
     private static final int FEW_WORDS = 4;
-    /** Of a pair that no word has had. */
+    /** The map's missing value, for a pair that has never occurred. */
     private static final long NEVER = Long.MIN_VALUE;
 
-    /** The ids of all words, one word behind the other, each with room for what it was at first. */
+    /** The token IDs of all words, concatenated. Each word keeps its initial capacity as it shrinks. */
     private final int[] symbols;
 
     private final int[] starts;
@@ -35,7 +37,7 @@ public final class MergeSearch {
 
     private final Long2LongHashMap pairCounts = new Long2LongHashMap(NEVER);
     private final PairQueue queue = new PairQueue();
-    /** Words in which pairs were made by the merge that is under way. */
+    /** For each pair that the current merge creates, the words that contain it. */
     private final Long2ObjectHashMap<IntArrayList> made = new Long2ObjectHashMap<>();
 
     private final List<String> tokens = new ArrayList<>();
@@ -67,12 +69,12 @@ public final class MergeSearch {
     }
 
     /**
-     * Searches.
+     * Learns the merges.
      *
-     * @param words their counts are used up
-     * @param size tokens at most, the 256 bytes included
-     * @param leastCount pairs met less often are not merged
-     * @param progress hears how many tokens there are, now and then
+     * @param words the word counts, which this call consumes
+     * @param size the maximum vocabulary size, including the 256 bytes
+     * @param leastCount the minimum frequency of a merged pair
+     * @param progress periodically receives the current vocabulary size
      */
     public static LearnedMerges run(WordCounts words, int size, long leastCount, IntConsumer progress) {
         MergeSearch search = new MergeSearch(words.take());
@@ -80,7 +82,7 @@ public final class MergeSearch {
         return search.merge(size, leastCount, progress);
     }
 
-    /** Gives the bytes their ids, in the order of the characters that show them. */
+    /** Assigns IDs to the 256 bytes, ordered by their characters in the byte-level alphabet. */
     private int[] alphabet() {
         char[] shown = new char[BYTES];
         for (int value = 0; value < BYTES; value++) {
@@ -133,7 +135,7 @@ public final class MergeSearch {
         pairCounts.put(pair, before == NEVER ? change : before + change);
     }
 
-    /** Words come in order, so one that is there already is the last. */
+    /** Words are visited in order, so a duplicate can only be the last entry. */
     private static void addOnce(IntArrayList words, int word) {
         if (words.isEmpty() || words.getInt(words.size() - 1) != word) {
             words.addInt(word);
@@ -167,7 +169,7 @@ public final class MergeSearch {
         return new LearnedMerges(tokens, merges);
     }
 
-    /** Joins a pair wherever it stands in a word, from the left. */
+    /** Merges every occurrence of a pair in a word, from left to right. */
     private void merge(int word, int left, int right, int joined) {
         int start = starts[word];
         int end = start + lengths[word];

@@ -5,17 +5,17 @@ import java.util.PriorityQueue;
 import java.util.function.LongUnaryOperator;
 import org.agrona.collections.IntArrayList;
 
-/** Pairs of tokens that may be merged, the most frequent first; of equal ones that of the smaller ids. */
+/** A priority queue of merge candidates, most frequent first. Ties go to the smaller token IDs. */
 final class PairQueue {
     private static final Comparator<Candidate> ORDER =
             Comparator.comparingLong(Candidate::count).reversed().thenComparingLong(Candidate::pair);
 
     /**
-     * A pair.
+     * A merge candidate.
      *
-     * @param pair the left id above the right one
-     * @param count how often it was met when it was put here
-     * @param words where it was met since it was put here last
+     * @param pair the left ID in the high 32 bits and the right ID in the low 32
+     * @param count the pair's frequency when it was queued
+     * @param words the words in which the pair has appeared since it was last queued
      */
     record Candidate(long pair, long count, IntArrayList words) {
         int left() {
@@ -39,7 +39,7 @@ final class PairQueue {
         }
     }
 
-    /** The next pair by its true count, or null where none is left. */
+    /** Removes the pair with the highest current count, or returns null if none is left. Stale entries are requeued. */
     Candidate next(LongUnaryOperator counts) {
         for (Candidate first = queue.poll(); first != null; first = queue.poll()) {
             long now = counts.applyAsLong(first.pair());

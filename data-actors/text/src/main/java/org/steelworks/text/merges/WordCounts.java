@@ -7,25 +7,25 @@ import org.steelworks.text.bpe.PreTokens;
 import org.steelworks.text.bpe.WordSplit;
 
 /**
- * Counts the words of many documents within a fixed amount of memory. Where the distinct words outgrow it, half of the
- * documents are left out, then half of the rest, and so on. Which ones depends on the documents and their order alone: any
- * number of threads may add them at any time.
+ * Counts the words of a corpus in bounded memory. Whenever the distinct words exceed the limit, half of the remaining
+ * documents are dropped. The sample depends only on the documents and their order in the corpus, so any number of
+ * threads may add them in any order.
  */
 public final class WordCounts {
-    /** Longer runs of letters, which are no words, are cut here. */
+    /** The maximum word length in bytes. Longer runs of letters are not real words, and are split. */
     static final int LONGEST_WORD = 1 << 14;
 
     private static final int TABLES = 64;
     private static final int LEVELS = 24;
 
-    /** Documents of one level, each with its number. */
+    /** Documents that have the same sampling level. */
     public record Batch(int level, List<String> texts) {
         public Batch {
             texts = List.copyOf(texts);
         }
     }
 
-    /** By level and hash of the word; a level that is left out has none. */
+    /** The word tables, by sampling level and word hash. The tables of a dropped level are emptied. */
     private final WordTable[][] tables = new WordTable[LEVELS][TABLES];
 
     private final AtomicLongArray bytes = new AtomicLongArray(LEVELS);
@@ -33,7 +33,7 @@ public final class WordCounts {
     private final long mostBytes;
     private volatile int lowest;
 
-    /** @param mostBytes of distinct words */
+    /** @param mostBytes the maximum total size of the distinct words, in bytes */
     public WordCounts(long mostBytes) {
         this.mostBytes = mostBytes;
         for (WordTable[] level : tables) {
@@ -43,7 +43,10 @@ public final class WordCounts {
         }
     }
 
-    /** The level of a document by its number from 0: half of all have 0, a quarter 1, and so on. */
+    /**
+     * The sampling level for a zero-based document index. Half of all documents have level 0, a quarter level 1, and so
+     * on. Lower levels are dropped first.
+     */
     public static int level(long document) {
         long mixed = (document + 1) * 0x9E3779B97F4A7C15L;
         mixed ^= mixed >>> 32;
@@ -108,12 +111,12 @@ public final class WordCounts {
         return sum;
     }
 
-    /** Documents that were handed in. */
+    /** The number of documents added. */
     public long documents() {
         return documentsFrom(0);
     }
 
-    /** Documents whose words count. */
+    /** The number of documents that remain in the sample. */
     public long counted() {
         return documentsFrom(lowest);
     }
@@ -126,7 +129,7 @@ public final class WordCounts {
         return sum;
     }
 
-    /** All words, once every document was added; the counts are gone afterwards. */
+    /** Removes and returns all word counts. Call it once, after every document has been added. */
     List<WordTable> take() {
         List<WordTable> words = new ArrayList<>();
         for (int i = 0; i < TABLES; i++) {

@@ -2,17 +2,17 @@ package org.steelworks.text.merges;
 
 import java.util.Arrays;
 
-/** Distinct words and how often each was met. Not thread-safe. */
+/** A hash table of word frequencies. Not thread-safe. */
 final class WordTable {
     private byte[] bytes = new byte[1 << 8];
     private int[] ends = new int[1 << 4];
     private long[] counts = new long[1 << 4];
-    /** One more than a word's number, at the place that it hashes to or behind; 0 is free. */
+    /** Word indices plus one, placed by linear probing. 0 marks a free slot. */
     private int[] slots = new int[1 << 5];
 
     private int size;
 
-    /** Adds to the count of a word; true where it was not known. */
+    /** Adds to the count of a word, and returns whether the word is new. */
     boolean add(byte[] text, int from, int to, long count) {
         int mask = slots.length - 1;
         int slot = hash(text, from, to) & mask;
@@ -32,7 +32,7 @@ final class WordTable {
         return true;
     }
 
-    /** The high bits choose among tables, the low ones the place in one. */
+    /** The high bits select a table, and the low bits select a slot in it. */
     static int hash(byte[] text, int from, int to) {
         int hash = to - from;
         for (int i = from; i < to; i++) {

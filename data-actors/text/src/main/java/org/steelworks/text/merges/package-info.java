@@ -1,2 +1,2 @@
-/** Learns from text which pairs of tokens a byte-level tokenizer merges. Computes only, knows no file. */
+/** Trains the merges of a byte-level BPE tokenizer. Performs no I/O. */
 package org.steelworks.text.merges;

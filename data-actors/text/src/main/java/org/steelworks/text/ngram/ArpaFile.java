@@ -9,8 +9,8 @@ import java.nio.file.Path;
 import java.util.Arrays;
 
 /**
- * The lines of an ARPA file and the fields of the current one. Fields are separated by tabs and spaces only: other
- * blanks are part of words, as in KenLM.
+ * Reads an ARPA file line by line and field by field. As in KenLM, only tabs, spaces and carriage returns separate
+ * fields. Other whitespace is part of a word.
  */
 final class ArpaFile implements Closeable {
     private static final int LONGEST_LINE = 1 << 20;
@@ -29,7 +29,7 @@ final class ArpaFile implements Closeable {
         in = Files.newInputStream(file);
     }
 
-    /** Goes to the next line that is not blank. */
+    /** Advances to the next non-blank line. */
     void next() throws IOException {
         do {
             if (!read()) {
@@ -39,7 +39,7 @@ final class ArpaFile implements Closeable {
         fieldEnd = 0;
     }
 
-    /** Goes to the next line, blank or not; whether it is neither blank nor behind the end. */
+    /** Advances by one line. Returns false if that line is blank or the file has ended. */
     boolean nextOfBlock() throws IOException {
         fieldEnd = 0;
         return read() && !isBlank();
@@ -67,7 +67,7 @@ final class ArpaFile implements Closeable {
         return true;
     }
 
-    /** The next byte, negative behind the end. */
+    /** The next byte, or -1 at the end of the file. */
     private int readByte() throws IOException {
         if (taken == buffered) {
             buffered = in.read(buffer);
@@ -93,7 +93,7 @@ final class ArpaFile implements Closeable {
         return new String(line, 0, length, StandardCharsets.UTF_8);
     }
 
-    /** Goes to the next field of the line. */
+    /** Advances to the next field of the line, and returns whether there is one. */
     boolean nextField() {
         fieldStart = fieldEnd;
         while (fieldStart < length && isSeparator(line[fieldStart])) {
@@ -135,7 +135,7 @@ final class ArpaFile implements Closeable {
                 return Float.parseFloat(field);
             }
         } catch (NumberFormatException e) {
-            // same message as for letters
+            // Reported below, like any other non-numeric field.
         }
         if (field.equals("-inf")) {
             return Float.NEGATIVE_INFINITY;

@@ -9,13 +9,13 @@ import java.util.regex.Pattern;
 import org.steelworks.text.bytes.LargeBytes;
 
 /**
- * Fills {@link ProbingTables} from an ARPA file, with the content that KenLM's probing models have: back-off weights of
- * zero are negative where no longer n-gram begins so, and an n-gram whose ending is missing gets it with the
- * probability that backing off gives.
+ * Loads an ARPA file into {@link ProbingTables}, with the same content as KenLM's probing model. A zero back-off weight
+ * is stored as -0.0 if the n-gram is not a prefix of a longer one. If an n-gram's suffix is missing, it is added with
+ * its backed-off probability.
  */
 final class ArpaLoader {
     private static final float MULTIPLIER = 1.5F;
-    /** Decimal logarithm for unknown words where the model has none of its own, as in KenLM. */
+    /** The log10 probability of unknown words if the model defines none, as in KenLM. */
     private static final float UNKNOWN_MISSING = -100;
 
     private static final float NOTHING_BEGINS_SO = -0.0F;
@@ -36,7 +36,7 @@ final class ArpaLoader {
         entries = new long[tables.tables.length];
     }
 
-    /** @param mostMemory bytes that the tables may take */
+    /** @param mostMemory the maximum size of the tables, in bytes */
     static ProbingTables load(Path path, long mostMemory) throws IOException {
         try (ArpaFile file = new ArpaFile(path)) {
             long[] counts = counts(file);
@@ -171,7 +171,9 @@ final class ArpaLoader {
         return backoff == 0 ? NOTHING_BEGINS_SO : backoff;
     }
 
-    /** Keys of the n-grams of the words from {@code from} on, by their length minus two. */
+    /**
+     * The hash keys of the successively longer n-grams that start at index {@code from}, indexed by length minus two.
+     */
     private static long[] keys(int[] lastToFirst, int from, int to) {
         long[] keys = new long[to - from - 1];
         long key = lastToFirst[from];
@@ -182,7 +184,9 @@ final class ArpaLoader {
         return keys;
     }
 
-    /** Says of the n-gram without its first word that a longer one ends so; makes it where it is missing. */
+    /**
+     * Flags the n-gram's suffix (all but its first word) as having a left extension, and creates any missing suffixes.
+     */
     private void markEnding(int[] lastToFirst, long[] keys) throws InvalidLanguageModel {
         int known = lastToFirst.length - 1;
         while (known > 1 && tables.tables[known - 2].find(keys[known - 2]) == HashTable.ABSENT) {
@@ -208,7 +212,7 @@ final class ArpaLoader {
         tables.bytes.putInt(at, tables.bytes.getInt(at) & ~SIGN);
     }
 
-    /** Says of the n-gram without its last word that a longer one begins so. */
+    /** Flags the n-gram's prefix (all but its last word) as having a right extension. */
     private void markBeginning(int[] lastToFirst) throws InvalidLanguageModel {
         int length = lastToFirst.length - 1;
         long at = length == 1
@@ -220,7 +224,7 @@ final class ArpaLoader {
         markBegins(at + Float.BYTES);
     }
 
-    /** Makes a weight of zero positive. */
+    /** Changes a back-off weight of -0.0 to +0.0, and returns the weight. */
     private float markBegins(long at) {
         float backoff = tables.bytes.getFloat(at);
         if (backoff == 0) {

@@ -4,15 +4,16 @@ import java.nio.charset.StandardCharsets;
 import org.steelworks.text.bytes.LargeBytes;
 
 /**
- * The head of a model that KenLM's {@code build_binary} wrote: 56 bytes of magic text, 32 of known numbers, then order
- * (byte), table size factor (float at 4), kind (32 bits at 8), whether the words are at the end (byte at 12), version
- * (32 bits at 16), and the number of n-grams of each length (64 bits); the whole filled to a multiple of 8.
+ * The header of a model from KenLM's {@code build_binary}. It starts with 56 bytes of magic text and 32 bytes of test
+ * values. The parameters follow: order (byte at 0), probing multiplier (float at 4), model type (int at 8), a flag for
+ * vocabulary strings (byte at 12) and version (int at 16). Last are the 64-bit n-gram counts, padded to a multiple of 8
+ * bytes.
  *
- * @param multiplier buckets of a hash table for one entry
+ * @param multiplier the number of hash buckets per entry
  * @param kind how the n-grams are stored
- * @param hasWords whether the words stand at the end of the file
- * @param counts number of n-grams by length minus one
- * @param end where the content begins
+ * @param hasWords whether the vocabulary strings are at the end of the file
+ * @param counts the n-gram counts, indexed by length minus one
+ * @param end the offset after the header
  */
 record BinaryHeader(float multiplier, Kind kind, boolean hasWords, long[] counts, long end) {
     private static final String MAGIC = "mmap lm http://kheafield.com/code";
@@ -21,10 +22,10 @@ record BinaryHeader(float multiplier, Kind kind, boolean hasWords, long[] counts
     private static final int PARAMETERS = 88;
     private static final int COUNTS = 108;
 
-    /** Test values behind the magic text: floats 0, 1 and -0.5, words 1 and -1, padding, and 1 in 64 bits. */
+    /** The test values after the magic text: floats 0, 1 and -0.5, word indices 1 and -1, padding, and a 64-bit 1. */
     private static final int[] KNOWN = {0, 0x3F800000, 0xBF000000, 1, -1, 0, 1, 0};
 
-    /** Ways to store n-grams; the order is that of the file's numbers. */
+    /** The storage formats, in the order of their codes in the file. */
     enum Kind {
         PROBING(0),
         REST_PROBING(0),
@@ -70,7 +71,7 @@ record BinaryHeader(float multiplier, Kind kind, boolean hasWords, long[] counts
         return true;
     }
 
-    /** @param file one that {@link #begins} so */
+    /** @param file a file for which {@link #begins} is true */
     static BinaryHeader read(LargeBytes file) throws InvalidLanguageModel {
         if (matches(file, MAGIC + " incomplete")) {
             throw new InvalidLanguageModel("its build was interrupted; run build_binary again");

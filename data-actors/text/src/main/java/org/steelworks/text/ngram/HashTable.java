@@ -3,24 +3,27 @@ package org.steelworks.text.ngram;
 import org.steelworks.text.bytes.LargeBytes;
 
 /**
- * A hash table with linear probing in bytes: each of its buckets is a key of 64 bits, 0 where the bucket is free, and a
- * value. Keys are hashes already.
+ * A linear-probing hash table in a byte buffer. Each bucket has a 64-bit key, which is 0 if the bucket is free, and a
+ * value. The keys are already hashes.
  *
- * @param start of the table, a multiple of 4
- * @param stride bytes of a bucket, a multiple of 4
+ * @param start the table's offset, a multiple of 4
+ * @param stride the bucket size in bytes, a multiple of 4
  */
 record HashTable(LargeBytes bytes, long start, long buckets, int stride) {
     static final long ABSENT = -1;
 
-    /** Buckets that KenLM gives a table of so many entries: computed in 32-bit floats, and one is always free. */
+    /**
+     * The number of buckets that KenLM allocates for this many entries. It is computed in float32, and leaves at least
+     * one bucket free.
+     */
     static long buckets(long entries, float multiplier) {
         return Math.max(entries + 1, (long) (multiplier * (float) entries));
     }
 
-    /** Where the key's value lies, or {@link #ABSENT}. */
+    /** The offset of the key's value, or {@link #ABSENT}. */
     long find(long key) {
         long bucket = Long.remainderUnsigned(key, buckets);
-        // A sound table has a free bucket; a damaged one must not make this endless.
+        // A valid table has a free bucket. The bound prevents an infinite loop on a corrupt one.
         for (long tried = 0; tried < buckets; tried++) {
             long at = start + bucket * stride;
             long there = bytes.getLong(at);
@@ -36,10 +39,10 @@ record HashTable(LargeBytes bytes, long start, long buckets, int stride) {
     }
 
     /**
-     * Takes the first free bucket for the key, which may be in the table already.
+     * Inserts the key into the first free bucket, without checking for duplicates.
      *
-     * @return where its value belongs
-     * @throws InvalidLanguageModel if the last free bucket would be taken
+     * @return the offset of its value
+     * @throws InvalidLanguageModel if this would fill the last free bucket
      */
     long insert(long key, long entriesBefore) throws InvalidLanguageModel {
         if (entriesBefore + 1 >= buckets) {

@@ -2,7 +2,7 @@ package org.steelworks.text.ngram;
 
 import java.io.IOException;
 
-/** A file is no usable language model; the message says why and what to do. */
+/** Thrown if a file is not a usable language model. The message gives the cause and a remedy. */
 public final class InvalidLanguageModel extends IOException {
     InvalidLanguageModel(String message) {
         super(message);

@@ -26,10 +26,10 @@ public final class LanguageModel {
     /**
      * Opens a model of order 2 or more.
      *
-     * @param file in ARPA's form, or any binary form of KenLM's {@code build_binary}
-     * @param mostMemory bytes of heap that an ARPA file may take
-     * @throws InvalidLanguageModel if the file is none of these or damaged; the message begins with its path
-     * @throws IOException if it cannot be read
+     * @param file an ARPA file, or any output format of KenLM's {@code build_binary}
+     * @param mostMemory the maximum heap use for an ARPA file, in bytes
+     * @throws InvalidLanguageModel if the file is corrupt or has another format. The message starts with its path
+     * @throws IOException if the file cannot be read
      */
     public static LanguageModel open(Path file, long mostMemory) throws IOException {
         try {
@@ -59,7 +59,7 @@ public final class LanguageModel {
             end = trie.end();
             tables = trie;
         }
-        // The words begin with the unknown one; another place means another layout than the head says.
+        // The vocabulary strings start with "<unk>". If it is not here, the layout does not match the header.
         if (header.hasWords()
                 && (end + UNKNOWN_MARK > bytes.size() || (bytes.getLong(end) & 0xFFFFFFFFFFFFL) != 0x003E6B6E753CL)) {
             throw new InvalidLanguageModel("its words are not where they should be; build it again");
@@ -68,10 +68,10 @@ public final class LanguageModel {
     }
 
     /**
-     * The decimal logarithm of the sentence's probability, with its begin as context and its end included. Words are
-     * separated by ASCII blanks; what follows a zero byte is not seen, as in KenLM's Python module.
+     * Returns the log10 probability of a sentence, conditioned on {@code <s>} and including {@code </s>}. Words are
+     * separated by ASCII whitespace. Text after a zero byte is ignored, as in KenLM's Python module.
      *
-     * @param sentence UTF-8, the first {@code length} bytes count
+     * @param sentence UTF-8 bytes, of which the first {@code length} are used
      */
     public float score(byte[] sentence, int length) {
         Context context = new Context(tables.order());
@@ -95,7 +95,7 @@ public final class LanguageModel {
         return b == ' ' || (b >= '\t' && b <= '\r');
     }
 
-    /** The words before the next one, the last first, as far as they can matter, with their back-off weights. */
+    /** The preceding words that can affect the next score, most recent first, with their back-off weights. */
     private final class Context {
         private final NGramTables.Found found = new NGramTables.Found();
         private int[] words;
@@ -118,7 +118,7 @@ public final class LanguageModel {
             length = 1;
         }
 
-        /** The word's logarithm of probability; it then is the last word of the context. */
+        /** Returns the word's log10 probability, and appends the word to the context. */
         float score(int word) {
             tables.unigram(word, found);
             int matched = 1;
@@ -165,7 +165,7 @@ public final class LanguageModel {
         }
     }
 
-    /** Whether a longer n-gram begins so: only then is the weight anything but minus zero. */
+    /** Whether the n-gram is a prefix of a longer one. Otherwise its back-off weight is -0.0. */
     private static boolean beginsLonger(float backoff) {
         return Float.floatToRawIntBits(backoff) != NOTHING_BEGINS_SO;
     }

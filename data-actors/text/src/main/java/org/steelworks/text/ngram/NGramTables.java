@@ -1,43 +1,42 @@
 package org.steelworks.text.ngram;
 
 /**
- * Where a model's n-grams are looked up, word by word from the last one to the front: first the unigram of a word, then
- * the bigram with the word before it, and so on. Implementations are safe for any thread; what one lookup leaves for
- * the next is in the {@link Found} of the caller.
+ * Looks up n-grams from right to left: first a word's unigram, then the bigram with the preceding word, and so on.
+ * Implementations are thread-safe, because the state between steps is in the caller's {@link Found}.
  */
 interface NGramTables {
     /** The length of the longest n-grams, at least 2. */
     int order();
 
-    /** The index of the word with that hash ({@link WordHash}); 0 for a word that the model does not know. */
+    /** The index of the word with this {@link WordHash}, or 0 for an unknown word. */
     int word(long hash);
 
-    /** Begins at {@code word}. */
+    /** Starts a lookup with the unigram of {@code word}. */
     void unigram(int word, Found found);
 
     /**
-     * Goes on to an n-gram that is one word longer, but not of the greatest length.
+     * Extends the match by one word on the left, to an n-gram below the highest order.
      *
-     * @param length words of the n-gram that is looked for, from 2 to order - 1
-     * @param word the word in front
-     * @return whether there is one; if not, {@code found} is good for nothing more
+     * @param length the new n-gram's length, from 2 to order - 1
+     * @param word the word to prepend
+     * @return whether the n-gram exists. If not, {@code found} is no longer valid
      */
     boolean middle(int length, int word, Found found);
 
-    /** Goes on to an n-gram of the greatest length; only its probability is set. */
+    /** Extends the match to an n-gram of the highest order. Only its probability is set. */
     boolean longest(int word, Found found);
 
-    /** The n-gram that was found last. */
+    /** The most recently matched n-gram. */
     final class Found {
-        /** Decimal logarithm, never positive. */
+        /** The log10 probability, which is never positive. */
         float probability;
-        /** Decimal logarithm of the weight for going back to shorter n-grams. */
+        /** The log10 back-off weight. */
         float backoff;
-        /** Whether a longer n-gram that ends so can exist. */
+        /** Whether this n-gram may be the suffix of a longer one. */
         boolean extendsLeft;
-        /** Place of the n-gram, as the tables understand it. */
+        /** The implementation-specific lookup state: a hash key or the start of a trie range. */
         long node;
-        /** Exclusive end of a range that begins with {@code node}, where the tables have ranges. */
+        /** The exclusive end of the trie range that starts at {@code node}. */
         long nodeEnd;
     }
 }

@@ -2,20 +2,20 @@ package org.steelworks.text.ngram;
 
 import org.steelworks.text.bytes.LargeBytes;
 
-/** Numbers of up to 57 bits that lie one behind the other, least significant bits first. */
+/** Reads bit-packed integers of up to 57 bits, least significant bit first. */
 final class PackedBits {
     private PackedBits() {}
 
-    /** Bits that a number up to {@code largest} needs. */
+    /** The number of bits needed for values up to {@code largest}. */
     static int width(long largest) {
         return Long.SIZE - Long.numberOfLeadingZeros(largest);
     }
 
     /**
-     * Reads one number.
+     * Reads one integer.
      *
-     * @param base byte where the numbers begin
-     * @param bit from there
+     * @param base the byte offset of the packed array
+     * @param bit the bit offset from {@code base}
      */
     static long read(LargeBytes bytes, long base, long bit, int width) {
         return bytes.getLong(base + (bit >>> 3)) >>> (bit & 7) & (1L << width) - 1;

@@ -3,11 +3,12 @@ package org.steelworks.text.ngram;
 import org.steelworks.text.bytes.LargeBytes;
 
 /**
- * N-grams in hash tables, as KenLM's probing models lay them out: the vocabulary (version and number of words in 32 bits
- * each, then a table from a word's hash to its index), the unigrams by index, and one table for every greater length.
- * An n-gram's key is computed from its words from the last to the first. The value is a probability and, but for the
- * longest, a back-off weight (rest-cost models: and a third number, which plays no part in scores), all 32-bit floats.
- * The sign of a probability is not its own: it is cleared where a longer n-gram ends so.
+ * N-gram hash tables in the layout of KenLM's probing models. First comes the vocabulary: a 32-bit version, a 32-bit
+ * word count and a table from word hash to index. The unigram array and one hash table per higher order follow.
+ *
+ * <p>An n-gram's key is hashed from its last word to its first. Its value is a float32 log probability and, below the
+ * highest order, a back-off weight. Rest-cost models add a third float, which scoring ignores. The probability's sign
+ * bit is a flag, which is cleared if the n-gram is the suffix of a longer one.
  */
 final class ProbingTables implements NGramTables {
     private static final long CONTEXT_FACTOR = 8978948897894561157L;
@@ -20,7 +21,7 @@ final class ProbingTables implements NGramTables {
     final LargeBytes bytes;
     final long start;
     final HashTable vocabulary;
-    /** Tables of n-grams by length minus two, the longest last. */
+    /** The n-gram tables, indexed by length minus two. */
     final HashTable[] tables;
 
     private final long unigrams;
@@ -47,7 +48,7 @@ final class ProbingTables implements NGramTables {
         end = at;
     }
 
-    /** How long the parts are. */
+    /** The parameters that determine the offsets and sizes of the tables. */
     private record Layout(long start, long[] counts, float multiplier, int weights) {
         long unigrams() {
             return start + VOCABULARY_HEAD + HashTable.buckets(counts[0], multiplier) * VOCABULARY_STRIDE;
@@ -70,7 +71,7 @@ final class ProbingTables implements NGramTables {
         return tables;
     }
 
-    /** Bytes that {@link #empty} takes. */
+    /** The number of bytes that {@link #empty} needs. */
     static long size(long[] counts, float multiplier) {
         long size = new Layout(0, counts, multiplier, 8).unigrams() + (counts[0] + 1) * 8;
         for (int i = 1; i < counts.length; i++) {
@@ -80,12 +81,12 @@ final class ProbingTables implements NGramTables {
         return size;
     }
 
-    /** Tables to be filled, in memory. */
+    /** Creates empty tables in memory. */
     static ProbingTables empty(LargeBytes memory, long[] counts, float multiplier) {
         return new ProbingTables(memory, new Layout(0, counts, multiplier, 8));
     }
 
-    /** Where what follows the tables begins. */
+    /** The offset after the tables. */
     long end() {
         return end;
     }
@@ -95,7 +96,7 @@ final class ProbingTables implements NGramTables {
         return shorter * CONTEXT_FACTOR ^ (word + 1L) * WORD_FACTOR;
     }
 
-    /** Where the unigram's probability and back-off weight lie. */
+    /** The offset of the unigram's probability and back-off weight. */
     long unigram(int word) {
         return unigrams + (long) word * weights;
     }
@@ -109,7 +110,7 @@ final class ProbingTables implements NGramTables {
     public int word(long hash) {
         long at = vocabulary.find(hash);
         int word = at == HashTable.ABSENT ? 0 : bytes.getInt(at);
-        // A damaged file must not lead outside of the unigrams.
+        // A corrupt file must not cause a read outside the unigram array.
         return word < 0 || word > words ? 0 : word;
     }
 

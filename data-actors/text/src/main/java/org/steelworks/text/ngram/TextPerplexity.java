@@ -6,10 +6,10 @@ import org.steelworks.text.PythonCharacters;
 import org.steelworks.text.piece.SentencePieces;
 
 /**
- * How a language model over pieces is surprised by a text: the pieces are joined by spaces and cut into lines as
- * Python's {@code str.splitlines} does, and the perplexity is 10 to the power of -s / n, where s adds the lines' scores
- * and n their words, separated by blanks, plus one end for each line; 0 for a text without pieces. Immutable, safe for
- * any thread.
+ * Computes a text's perplexity under an n-gram model over SentencePiece tokens. The tokens are joined with spaces and
+ * split into lines like Python's {@code str.splitlines}. The result is {@code 10^(-s / n)}, where s is the sum of the
+ * lines' scores, and n is the number of words plus one per line. A text without tokens scores 0. Immutable and
+ * thread-safe.
  */
 public record TextPerplexity(SentencePieces pieces, LanguageModel model) implements ToDoubleFunction<String> {
 

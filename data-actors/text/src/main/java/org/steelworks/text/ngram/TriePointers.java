@@ -3,11 +3,12 @@ package org.steelworks.text.ngram;
 import org.steelworks.text.bytes.LargeBytes;
 
 /**
- * Where the n-grams that extend those of one length begin. The low bits of the place stand behind each n-gram's
- * numbers. Without an array these are all bits; with one, it lists for each value of the high bits the first n-gram
- * that has it. In front of the arrays are version 0 and the most bits that may go to the array, a byte each.
+ * The pointers from the n-grams of one trie level to their children. A pointer's low bits are stored inline, after the
+ * n-gram's weights. Without array compression, all its bits are inline. With it, an array maps each value of the high
+ * bits to the first n-gram that has it. The array's header has one byte for the version (0) and one for the maximum
+ * number of high bits.
  *
- * @param size bytes of the array and its head
+ * @param size the size of the array and its header, in bytes
  */
 record TriePointers(LargeBytes bytes, int lowBits, long array, long entries, long size) {
     private static final int VERSION = 0;
@@ -18,18 +19,18 @@ record TriePointers(LargeBytes bytes, int lowBits, long array, long entries, lon
     }
 
     /**
-     * With an array.
+     * Creates array-compressed pointers.
      *
-     * @param start of the array's head
-     * @param pointers how many there are
-     * @param largest number of n-grams of the next length
-     * @param mostHighBits from {@link #mostHighBits}
+     * @param start the offset of the array's header
+     * @param pointers the number of pointers
+     * @param largest the number of n-grams of the next length
+     * @param mostHighBits the result of {@link #mostHighBits}
      */
     static TriePointers array(LargeBytes bytes, long start, long pointers, long largest, int mostHighBits) {
         int width = PackedBits.width(largest);
         int high = highBits(pointers, largest, Math.min(width, mostHighBits));
         long entries = (largest >>> (width - high)) + 1;
-        // Eight bytes of head, the array on a multiple of 8, and room for that.
+        // The size covers an 8-byte header, the array, and padding to align the array to 8 bytes.
         long array = (start + 7 & ~7L) + Long.BYTES;
         return new TriePointers(bytes, width - high, array, entries, Long.BYTES * (1 + entries) + 7);
     }
@@ -42,7 +43,7 @@ record TriePointers(LargeBytes bytes, int lowBits, long array, long entries, lon
         return bytes.getByte(start + 1) & 0xFF;
     }
 
-    /** The division that takes the fewest bits, of equal ones that with the shortest array. */
+    /** The number of high bits that minimizes the total size. Ties go to the shorter array. */
     private static int highBits(long pointers, long largest, int most) {
         int width = PackedBits.width(largest);
         int best = 0;
@@ -58,11 +59,11 @@ record TriePointers(LargeBytes bytes, int lowBits, long array, long entries, lon
     }
 
     /**
-     * Sets the range of n-grams that extend one.
+     * Stores the child range of an n-gram in {@code found}.
      *
-     * @param index of the n-gram
-     * @param bit of its low bits, from {@code base}
-     * @param stride bits from one n-gram's to the next
+     * @param index the n-gram's index
+     * @param bit the bit offset of its pointer from {@code base}
+     * @param stride the number of bits per n-gram
      */
     void read(long base, long index, long bit, int stride, NGramTables.Found found) {
         found.node = PackedBits.read(bytes, base, bit, lowBits);
@@ -75,7 +76,9 @@ record TriePointers(LargeBytes bytes, int lowBits, long array, long entries, lon
         found.extendsLeft = found.node != found.nodeEnd;
     }
 
-    /** The last entry that is not above {@code index}; the one at {@code from} is not. */
+    /**
+     * Finds the last array entry that is at most {@code index}. The entry at {@code from} must satisfy that condition.
+     */
     private long high(long index, long from) {
         long low = from;
         long above = entries;

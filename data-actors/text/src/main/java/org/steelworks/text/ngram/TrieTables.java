@@ -3,10 +3,11 @@ package org.steelworks.text.ngram;
 import org.steelworks.text.bytes.LargeBytes;
 
 /**
- * N-grams as KenLM's trie models lay them out: the vocabulary (number of words in 64 bits, then their hashes in
- * ascending order; a word's index is its place plus one), the tables of quantized numbers, the unigrams by index
- * (probability, back-off weight, and in 64 bits where the bigrams that end so begin), and the n-grams of each greater
- * length, bit-packed: word, numbers, and where the longer ones begin. Words go from the last one to the front.
+ * N-grams in the layout of KenLM's trie models, which are keyed from the last word to the first.
+ *
+ * <p>The vocabulary comes first: a 64-bit word count and the sorted word hashes. A word's index is its position plus
+ * one. Next are the quantization tables and the unigram array (probability, back-off weight and 64-bit child pointer).
+ * Each higher order is then a bit-packed array of word index, weights and child pointer.
  */
 final class TrieTables implements NGramTables {
     private static final int UNIGRAM = 16;
@@ -16,7 +17,7 @@ final class TrieTables implements NGramTables {
     private final long words;
     private final TrieWeights weights;
     private final long unigrams;
-    /** By length minus two, the longest last. */
+    /** Indexed by n-gram length minus two. */
     private final Level[] levels;
 
     private final long end;
@@ -45,7 +46,7 @@ final class TrieTables implements NGramTables {
             int wordBits = PackedBits.width(counts[0]);
             int stride = wordBits + weights.bits(longest) + pointers.lowBits();
             levels[i] = new Level(at + pointers.size(), wordBits, stride, pointers, counts[i + 1]);
-            // One more, whose pointer ends the last range, and room to read eight bytes at a time.
+            // Add one entry whose pointer ends the last range, and padding for 8-byte reads.
             at = levels[i].base + ((counts[i + 1] + 1) * stride + 7) / 8 + Long.BYTES;
         }
         end = at;
@@ -59,7 +60,7 @@ final class TrieTables implements NGramTables {
         }
     }
 
-    /** Where what follows the tables begins. */
+    /** The offset after the tables. */
     long end() {
         return end;
     }
@@ -122,10 +123,10 @@ final class TrieTables implements NGramTables {
         return true;
     }
 
-    /** The n-gram of the range with that word in front, or -1. */
+    /** The index of the n-gram in the current child range that starts with this word, or -1. */
     private long find(Level level, int word, Found found) {
         long low = found.node;
-        // A damaged file must not lead outside of the level.
+        // A corrupt file must not cause a read outside the level.
         long high = Math.min(found.nodeEnd, level.count);
         while (low < high) {
             long middle = (low + high) >>> 1;

@@ -3,10 +3,11 @@ package org.steelworks.text.ngram;
 import org.steelworks.text.bytes.LargeBytes;
 
 /**
- * How a trie stores probabilities and back-off weights. Plain: 31 bits of the probability's float, whose sign is always
- * minus, then 32 bits of the weight. Quantized: an index into a table of back-off weights, then one into a table of
- * probabilities, with tables of their own for each length; in front of the tables are version 2, the bits of a
- * probability and the bits of a weight, a byte each, filled to 8.
+ * Decodes the probabilities and back-off weights of a KenLM trie. An unquantized entry has the probability's float
+ * without its sign bit (31 bits), then the back-off weight (32 bits).
+ *
+ * <p>A quantized entry has a back-off table index, then a probability table index, with separate tables per order. The
+ * tables follow an 8-byte header with one byte each for the version (2), the probability bits and the back-off bits.
  */
 final class TrieWeights {
     private static final int VERSION = 2;
@@ -43,7 +44,7 @@ final class TrieWeights {
         }
     }
 
-    /** Bytes of the tables. */
+    /** The size of the quantization tables, in bytes. */
     long size() {
         return quantized ? HEAD + (order - 2) * tablesOfOneLength() + (Float.BYTES << probabilityBits) : 0;
     }
@@ -52,12 +53,12 @@ final class TrieWeights {
         return ((long) Float.BYTES << probabilityBits) + ((long) Float.BYTES << backoffBits);
     }
 
-    /** Bits that an n-gram's numbers take. */
+    /** The number of bits in one n-gram's weights. */
     int bits(boolean longest) {
         return longest ? probabilityBits : probabilityBits + backoffBits;
     }
 
-    /** Sets the numbers of an n-gram of {@code length} words, which lie at {@code bit} from {@code base}. */
+    /** Reads the weights of an n-gram of {@code length} words, at bit offset {@code bit} from {@code base}. */
     void readMiddle(int length, long base, long bit, NGramTables.Found found) {
         if (quantized) {
             long probabilities = start + HEAD + (length - 2) * tablesOfOneLength();
@@ -70,7 +71,7 @@ final class TrieWeights {
         }
     }
 
-    /** Sets the probability of one of the longest n-grams. */
+    /** Reads the probability of a highest-order n-gram. */
     void readLongest(long base, long bit, NGramTables.Found found) {
         found.probability = quantized
                 ? quantizedProbability(start + HEAD + (order - 2) * tablesOfOneLength(), base, bit)

@@ -2,12 +2,12 @@ package org.steelworks.text.ngram;
 
 import java.nio.charset.StandardCharsets;
 
-/** MurmurHash64A with seed 0, by which KenLM's vocabularies know words. */
+/** MurmurHash64A with seed 0, which KenLM uses for vocabulary lookups. */
 final class WordHash {
     private static final long MULTIPLIER = 0xC6A4A7935BD1E995L;
     private static final int SHIFT = 47;
 
-    /** The two spellings of the unknown word; it has index 0 and stands in no vocabulary. */
+    /** The two spellings of the unknown word. It has index 0, and is not stored in the vocabulary. */
     private static final long UNKNOWN = of("<unk>");
 
     private static final long UNKNOWN_UPPER = of("<UNK>");

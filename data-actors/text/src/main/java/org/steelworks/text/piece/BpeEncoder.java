@@ -9,8 +9,8 @@ import java.util.Map;
 import java.util.PriorityQueue;
 
 /**
- * Joins neighbouring symbols, beginning with characters, by the best score first and the leftmost of equal ones, until
- * no two neighbours make a piece. Immutable, safe for any thread.
+ * SentencePiece's BPE algorithm. Starting from characters, it merges the adjacent pair with the best score, leftmost on
+ * ties, until no pair forms a piece. Immutable and thread-safe.
  */
 final class BpeEncoder implements PieceEncoder {
     private final PieceTrie trie;
@@ -35,7 +35,7 @@ final class BpeEncoder implements PieceEncoder {
         return new Merging(text, length).run();
     }
 
-    /** Two neighbours that make a piece of {@code length} bytes; stale once one of them has grown or gone. */
+    /** Two adjacent symbols that form a piece of {@code length} bytes. It is stale once either has been merged. */
     private record Pair(int left, int right, float score, int length) implements Comparable<Pair> {
         @Override
         public int compareTo(Pair other) {
@@ -53,7 +53,7 @@ final class BpeEncoder implements PieceEncoder {
         private boolean[] fixed;
         private int count;
         private final PriorityQueue<Pair> agenda = new PriorityQueue<>();
-        /** How an unused piece came about, as the length of its left part: it is taken apart again in the end. */
+        /** The length of the left part of each UNUSED piece, which is needed to split it again at the end. */
         private final Map<Integer, Integer> leftLengths = new HashMap<>();
 
         Merging(byte[] text, int length) {

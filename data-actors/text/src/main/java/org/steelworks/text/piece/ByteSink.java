@@ -38,7 +38,7 @@ final class ByteSink {
         length -= count;
     }
 
-    /** The bytes so far; valid until more are added. */
+    /** The backing array, which is valid until more bytes are added. */
     byte[] array() {
         return bytes;
     }

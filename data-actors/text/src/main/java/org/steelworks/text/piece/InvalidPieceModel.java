@@ -1,6 +1,6 @@
 package org.steelworks.text.piece;
 
-/** Bytes that are no usable SentencePiece model; the message says why. */
+/** Thrown if the bytes are not a usable SentencePiece model. */
 public final class InvalidPieceModel extends IllegalArgumentException {
     InvalidPieceModel(String message) {
         super(message);

@@ -1,10 +1,10 @@
 package org.steelworks.text.piece;
 
-/** Lengths of UTF-8 sequences, as SentencePiece takes them. */
+/** Computes UTF-8 sequence lengths as SentencePiece does. */
 final class PieceBytes {
     private PieceBytes() {}
 
-    /** Bytes that the first one announces, at most {@code to - at}; nothing is checked. */
+    /** The sequence length that the lead byte indicates, capped at {@code to - at}. The sequence is not validated. */
     static int announced(byte[] text, int at, int to) {
         int first = text[at] & 0xFF;
         int length = first < 0xC0 ? 1 : first < 0xE0 ? 2 : first < 0xF0 ? 3 : 4;

@@ -1,11 +1,11 @@
 package org.steelworks.text.piece;
 
-/** Cuts a normalized text into pieces. Implementations are safe for any thread. */
+/** Segments a normalized text into pieces. Implementations are thread-safe. */
 interface PieceEncoder {
     /**
-     * Cuts the first {@code length} bytes of {@code text}.
+     * Segments the first {@code length} bytes of {@code text}.
      *
-     * @return pieces that cover them all, in order
+     * @return consecutive pieces that cover all those bytes
      */
     Segmentation encode(byte[] text, int length);
 }

@@ -5,23 +5,22 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What a SentencePiece model file says ({@code sentencepiece_model.proto} of SentencePiece), as far as encoding needs
- * it.
+ * The parts of a SentencePiece model file ({@code sentencepiece_model.proto}) that encoding needs.
  *
- * @param algorithm how pieces are found
- * @param pieces in the order of their ids
- * @param byteFallback whether the unknown is written as its UTF-8 bytes
- * @param rules how a text is normalized first
+ * @param algorithm the segmentation algorithm
+ * @param pieces the vocabulary, in ID order
+ * @param byteFallback whether unknown text is encoded as its UTF-8 bytes
+ * @param rules the normalization that precedes segmentation
  */
 record PieceModel(Algorithm algorithm, List<Piece> pieces, boolean byteFallback, NormalizationRules rules) {
 
-    /** How a text becomes pieces. */
+    /** The segmentation algorithm. */
     enum Algorithm {
         UNIGRAM,
         BPE
     }
 
-    /** What a piece is for; the order is that of the file's numbers, which begin with 1. */
+    /** The piece types, in the order of the file's codes, which start at 1. */
     enum Kind {
         NORMAL,
         UNKNOWN,
@@ -45,12 +44,13 @@ record PieceModel(Algorithm algorithm, List<Piece> pieces, boolean byteFallback,
     record Piece(byte[] utf8, float score, Kind kind) {}
 
     /**
-     * How a text is normalized.
+     * The normalization settings.
      *
-     * @param charsMap replacements of character sequences, see {@link ReplacementTable}; empty where there are none
-     * @param blankInFront whether a blank is put in front of the text, or behind it where {@code blankBehind}
-     * @param singleBlanks whether blanks at the ends go and runs become one
-     * @param visibleBlanks whether a blank becomes U+2581
+     * @param charsMap the serialized {@link ReplacementTable}, or empty for none
+     * @param blankInFront whether to prepend a space
+     * @param blankBehind whether to append a space
+     * @param singleBlanks whether to trim spaces and collapse runs of them
+     * @param visibleBlanks whether to replace spaces with U+2581
      */
     record NormalizationRules(
             byte[] charsMap, boolean blankInFront, boolean blankBehind, boolean singleBlanks, boolean visibleBlanks) {}
@@ -59,7 +59,7 @@ record PieceModel(Algorithm algorithm, List<Piece> pieces, boolean byteFallback,
         pieces = List.copyOf(pieces);
     }
 
-    /** @throws InvalidPieceModel if the bytes are no model, or one that cannot be used exactly */
+    /** @throws InvalidPieceModel if the bytes are not a model, or the model cannot be reproduced exactly */
     static PieceModel parse(byte[] file) {
         List<Piece> pieces = new ArrayList<>();
         Trainer trainer = new Trainer(1, false, false);
@@ -141,7 +141,7 @@ record PieceModel(Algorithm algorithm, List<Piece> pieces, boolean byteFallback,
                 case 24 -> blankBehind = fields.flag();
                 case 35 -> byteFallback = fields.flag();
                 default -> {
-                    // how it was trained
+                    // The other fields only affect training.
                 }
             }
         }

@@ -1,8 +1,8 @@
 package org.steelworks.text.piece;
 
 /**
- * A text as the pieces expect it: user-defined pieces as they are, everything else replaced by the model's table, blanks
- * joined and made visible. Immutable, safe for any thread.
+ * SentencePiece's normalizer. It keeps user-defined pieces unchanged, applies the model's replacement table to the
+ * rest, and collapses and escapes spaces. Immutable and thread-safe.
  */
 final class PieceNormalizer {
     private static final byte[] VISIBLE_BLANK = {(byte) 0xE2, (byte) 0x96, (byte) 0x81};
@@ -20,13 +20,13 @@ final class PieceNormalizer {
         blank = rules.visibleBlanks() ? VISIBLE_BLANK : BLANK;
     }
 
-    /** @param text UTF-8 without faults */
+    /** @param text valid UTF-8 */
     ByteSink normalize(byte[] text) {
         Source source = new Source(text);
         ByteSink out = new ByteSink(text.length + text.length / 2);
         if (rules.singleBlanks()) {
             while (source.next() && source.isOneBlank()) {
-                // a blank at the beginning goes
+                // Skip leading spaces.
             }
             source.again();
         }
@@ -73,7 +73,7 @@ final class PieceNormalizer {
         out.add(blank, 0, blank.length);
     }
 
-    /** Walks over a text by what is replaced at once. */
+    /** Iterates over a text, one replaceable sequence at a time. */
     private final class Source {
         private final byte[] text;
         private int at;
@@ -86,7 +86,7 @@ final class PieceNormalizer {
             this.text = text;
         }
 
-        /** Takes the next sequence; its replacement is {@code bytes} from {@code start} to {@code end}. */
+        /** Consumes the next sequence. Its replacement is then {@code bytes[start, end)}. */
         boolean next() {
             last = at;
             if (at == text.length) {
@@ -108,7 +108,7 @@ final class PieceNormalizer {
             return true;
         }
 
-        /** Goes back before the sequence that was taken last. */
+        /** Rewinds to the start of the last consumed sequence. */
         void again() {
             at = last;
         }

@@ -4,10 +4,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.function.Predicate;
 
-/**
- * The pieces that a text can contain, by their bytes: a trie whose edges lie in one hash table. Immutable once built,
- * safe for any thread.
- */
+/** A byte trie of SentencePiece pieces, with all edges in one hash table. Immutable and thread-safe. */
 final class PieceTrie {
     static final int ROOT = 0;
     /** No such node. */
@@ -20,7 +17,7 @@ final class PieceTrie {
     private final int[] ids;
     private final int mask;
 
-    /** @param wanted which kinds are looked for; of two equal pieces the second is refused */
+    /** @param wanted selects the piece types to include. Duplicate pieces are rejected */
     PieceTrie(List<PieceModel.Piece> pieces, Predicate<PieceModel.Kind> wanted) {
         long bytes = 0;
         for (PieceModel.Piece piece : pieces) {
@@ -58,7 +55,7 @@ final class PieceTrie {
         ids = Arrays.copyOf(idOfNode, nodes);
     }
 
-    /** The node behind {@code b}, or {@link #NONE}. */
+    /** The child of a node for byte {@code b}, or {@link #NONE}. */
     int child(int node, byte b) {
         int slot = slot(node, b);
         return keys[slot] == 0 ? NONE : targets[slot];
@@ -69,7 +66,7 @@ final class PieceTrie {
         return ids[node];
     }
 
-    /** The id of the piece that the bytes are, or {@link #NONE}. */
+    /** The ID of the piece that equals {@code text[from, to)}, or {@link #NONE}. */
     int find(byte[] text, int from, int to) {
         int node = ROOT;
         for (int at = from; at < to && node != NONE; at++) {
@@ -78,7 +75,7 @@ final class PieceTrie {
         return node == NONE ? NONE : ids[node];
     }
 
-    /** Length in bytes of the longest piece that the text has at {@code from}; 0 where there is none. */
+    /** The length in bytes of the longest piece that starts at {@code from}, or 0 if there is none. */
     int longest(byte[] text, int from, int to) {
         int longest = 0;
         int node = ROOT;

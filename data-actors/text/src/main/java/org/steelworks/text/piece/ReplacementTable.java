@@ -3,11 +3,12 @@ package org.steelworks.text.piece;
 import java.util.Arrays;
 
 /**
- * Replacements of byte sequences, as a SentencePiece model carries them in {@code precompiled_charsmap}: the byte
- * length of a double-array trie (32 bits, little-endian), the trie, and the replacements, each ended by a zero byte.
- * The trie's value for a sequence is where its replacement begins. A unit of the trie is 32 bits of the Darts-clone
- * library: bits 0 to 7 label, 8 whether a value follows, 9 whether the offset is in steps of 256, 10 to 30 offset; a
- * unit with bit 31 is a value.
+ * The normalization table in a SentencePiece model's {@code precompiled_charsmap}. It consists of the size of a
+ * double-array trie (32 bits, little-endian), the trie, and NUL-terminated replacement strings. The trie maps a byte
+ * sequence to the offset of its replacement.
+ *
+ * <p>Trie units use the 32-bit Darts-clone format. Bits 0 to 7 are the label, bit 8 marks that a value follows, bit 9
+ * scales the offset by 256, and bits 10 to 30 are the offset. A unit with bit 31 set is a value.
  */
 final class ReplacementTable {
     private static final int VALUE_BIT = 1 << 31;
@@ -15,7 +16,7 @@ final class ReplacementTable {
     private final int[] units;
     private final byte[] replacements;
 
-    /** @param charsMap may be empty, then nothing is replaced */
+    /** @param charsMap the serialized table, or empty for no replacements */
     ReplacementTable(byte[] charsMap) {
         if (charsMap.length == 0) {
             units = new int[0];
@@ -42,9 +43,9 @@ final class ReplacementTable {
     }
 
     /**
-     * The longest sequence that begins at {@code from} and has a replacement.
+     * Finds the longest sequence at {@code from} that has a replacement.
      *
-     * @return its length in the upper half and the replacement's place in the lower one; 0 where there is none
+     * @return its length in the high 32 bits and the replacement's offset in the low 32, or 0 if there is none
      */
     long longest(byte[] text, int from, int to) {
         long found = 0;
@@ -68,12 +69,12 @@ final class ReplacementTable {
         return unit >>> 10 << ((unit & 1 << 9) >>> 6);
     }
 
-    /** The replacements one behind the other. */
+    /** The concatenated replacement strings. */
     byte[] replacements() {
         return replacements;
     }
 
-    /** Where the replacement that begins at {@code place} ends. */
+    /** The end offset of the replacement that starts at {@code place}. */
     int end(int place) {
         int end = place;
         while (end < replacements.length && replacements[end] != 0) {

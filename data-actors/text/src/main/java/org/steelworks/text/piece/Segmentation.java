@@ -2,12 +2,15 @@ package org.steelworks.text.piece;
 
 import java.util.BitSet;
 
-/** Where the pieces of a normalized text end, and which of them are unknown; two bits for a byte of text. */
+/** The piece boundaries of a normalized text, with a flag for unknown pieces. Uses two bits per byte of text. */
 final class Segmentation {
     private final BitSet ends = new BitSet();
     private final BitSet unknown = new BitSet();
 
-    /** @param end exclusive end of a piece in bytes, from 1; pieces may come in any order and cover the text together */
+    /**
+     * @param end the exclusive end offset of a piece, at least 1. Pieces may be added in any order, and must together
+     *     cover the text
+     */
     void add(int end, boolean isUnknown) {
         ends.set(end);
         unknown.set(end, isUnknown);

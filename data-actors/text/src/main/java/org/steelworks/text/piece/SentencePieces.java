@@ -4,8 +4,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.function.Consumer;
 
 /**
- * A SentencePiece model of type unigram or bpe, with the pieces of the original's {@code encode_as_pieces}. Immutable,
- * safe for any thread; time and memory are linear in the text, for bpe times its logarithm.
+ * A unigram or BPE SentencePiece tokenizer that matches the library's {@code encode_as_pieces}. Memory is linear in the
+ * text. Time is linear for unigram and O(n log n) for BPE. Immutable and thread-safe.
  */
 public final class SentencePieces {
     private static final byte[] HEXADECIMAL = "0123456789ABCDEF".getBytes(StandardCharsets.US_ASCII);
@@ -26,14 +26,14 @@ public final class SentencePieces {
     /**
      * Reads a model.
      *
-     * @param file content of a {@code .model} file
-     * @throws InvalidPieceModel if it is none, or one of another type
+     * @param file the content of a {@code .model} file
+     * @throws InvalidPieceModel if it is not a model, or has an unsupported type
      */
     public static SentencePieces of(byte[] file) {
         return new SentencePieces(PieceModel.parse(file));
     }
 
-    /** The pieces, with one space between two; an unpaired surrogate counts as a question mark. */
+    /** Returns the pieces, joined by single spaces. An unpaired surrogate is read as a question mark. */
     public String joined(String text) {
         ByteSink out = new ByteSink(text.length() * 2);
         cut(text, (bytes, from, to) -> {
@@ -45,12 +45,12 @@ public final class SentencePieces {
         return new String(out.array(), 0, out.length(), StandardCharsets.UTF_8);
     }
 
-    /** Gives the pieces in order; an unpaired surrogate counts as a question mark. */
+    /** Passes the pieces to the callback in order. An unpaired surrogate is read as a question mark. */
     public void each(String text, Consumer<String> piece) {
         cut(text, (bytes, from, to) -> piece.accept(new String(bytes, from, to - from, StandardCharsets.UTF_8)));
     }
 
-    /** Takes a piece: the bytes of {@code [from, to)}, valid until the next one. */
+    /** Receives one piece as {@code bytes[from, to)}, which is only valid until the next call. */
     private interface Sink {
         void accept(byte[] bytes, int from, int to);
     }

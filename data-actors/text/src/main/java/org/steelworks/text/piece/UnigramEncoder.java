@@ -3,12 +3,12 @@ package org.steelworks.text.piece;
 import java.util.List;
 
 /**
- * Cuts a text into the pieces with the largest sum of scores. Sums are rounded and compared as SentencePiece's encoder
- * of version 0.2.3 does, since pieces of near or equal sums would otherwise differ. Up to version 0.2.1 it compared
- * unrounded sums, and cut some runs of one character at another place. Immutable, safe for any thread.
+ * Finds the segmentation with the highest total score (Viterbi). Sums are rounded and compared as in SentencePiece
+ * 0.2.3, because near ties would otherwise resolve differently. Versions up to 0.2.1 compare unrounded sums, and split
+ * some runs of one character differently. Immutable and thread-safe.
  */
 final class UnigramEncoder implements PieceEncoder {
-    /** How much less likely than the least likely piece an unknown character is. */
+    /** An unknown character scores this much below the least likely piece. */
     private static final float UNKNOWN_PENALTY = 10;
 
     private static final int LONGEST_CHARACTER = 4;
@@ -26,7 +26,7 @@ final class UnigramEncoder implements PieceEncoder {
         scores = new float[pieces.size()];
         kinds = new PieceModel.Kind[pieces.size()];
         float smallest = Float.MAX_VALUE;
-        // The original begins with C's FLT_MIN, which is no negative number; user-defined pieces score by it.
+        // SentencePiece starts from C's FLT_MIN, which is positive. That affects the scores of user-defined pieces.
         float largest = Float.MIN_NORMAL;
         int longest = LONGEST_CHARACTER;
         for (int id = 0; id < scores.length; id++) {
@@ -61,7 +61,10 @@ final class UnigramEncoder implements PieceEncoder {
         return paths.best();
     }
 
-    /** Offers every piece that begins at {@code start}; whether one of them is the whole character there. */
+    /**
+     * Extends the path with every piece that starts at {@code start}. Returns whether one of them is exactly the
+     * character there.
+     */
     private boolean offerPieces(Paths paths, byte[] text, int length, int start, int character, float sum) {
         boolean covered = false;
         int node = PieceTrie.ROOT;
@@ -84,11 +87,14 @@ final class UnigramEncoder implements PieceEncoder {
         return kinds[id] == PieceModel.Kind.USER_DEFINED ? (float) (bytes * largestScore - 0.1) : scores[id];
     }
 
-    /** The best way to each byte of the text. */
+    /** The best path to each byte offset of the text. */
     private static final class Paths {
-        /** Length in bytes of the last piece on the way to a place, negative for an unknown one, 0 where none leads. */
+        /**
+         * The byte length of the last piece on the path to each offset. It is negative for an unknown piece, and 0 if
+         * the offset is unreached.
+         */
         private final short[] lastPiece;
-        /** Sums of scores, only of the places that a piece can still reach. */
+        /** A ring buffer of path scores, for the offsets that a piece can still reach. */
         private final float[] sums;
 
         Paths(int length, int longestPiece) {

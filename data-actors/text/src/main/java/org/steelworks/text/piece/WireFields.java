@@ -3,8 +3,8 @@ package org.steelworks.text.piece;
 import java.util.Arrays;
 
 /**
- * The fields of one message in protocol buffers' wire format, one after the other. A field of a kind that the reader
- * does not ask for is skipped, so unknown fields do no harm.
+ * Iterates over the fields of one message in the Protocol Buffers wire format. Fields that the caller does not read are
+ * skipped, so unknown fields are harmless.
  */
 final class WireFields {
     private static final int VARINT = 0;
@@ -30,7 +30,7 @@ final class WireFields {
         this.end = to;
     }
 
-    /** Whether there is one more field; its number and value are then those of the other methods. */
+    /** Advances to the next field, which the accessors then refer to. Returns false at the end of the message. */
     boolean advance() {
         if (next == end) {
             return false;

@@ -1,2 +1,2 @@
-/** SentencePiece models: a text to the pieces that the original library gives. Computes only, knows no file. */
+/** SentencePiece tokenization that matches the reference library. Performs no I/O. */
 package org.steelworks.text.piece;

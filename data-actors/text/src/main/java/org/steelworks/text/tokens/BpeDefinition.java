@@ -10,8 +10,8 @@ import org.steelworks.text.bpe.MergeList;
 import org.steelworks.text.bpe.WordSplit;
 
 /**
- * The {@code tokenizer.json} that a byte-level BPE tokenizer kept as {@code vocab.json}, {@code merges.txt} and
- * {@code tokenizer_config.json} stands for: the one that transformers makes of the same files.
+ * Builds the {@code tokenizer.json} definition of a byte-level BPE tokenizer from {@code vocab.json},
+ * {@code merges.txt} and {@code tokenizer_config.json}, as transformers does.
  */
 public final class BpeDefinition {
     private BpeDefinition() {}
@@ -38,7 +38,7 @@ public final class BpeDefinition {
         return new TokenizerDefinition(definition, DefinitionReader.vocabulary(folder, "vocab.json"), merges(folder));
     }
 
-    /** A definition without its vocabulary and merges: Qwen2's, or GPT-2's. */
+    /** Returns the Qwen2 or GPT-2 definition, without vocabulary and merges. */
     public static ObjectNode frame(boolean qwen, boolean prefixSpace, ArrayNode addedTokens) {
         ObjectNode definition = TokenizerFolder.JSON.createObjectNode();
         definition.put("version", "1.0");

@@ -2,7 +2,7 @@ package org.steelworks.text.tokens;
 
 import org.steelworks.text.bpe.ByteLevelBpe;
 
-/** Our encoder for byte-level BPE. */
+/** The {@link TokenEngine} that uses the built-in byte-level BPE encoder. */
 final class ByteLevelEngine implements TokenEngine {
     private final String name;
     private volatile ByteLevelBpe encoder;

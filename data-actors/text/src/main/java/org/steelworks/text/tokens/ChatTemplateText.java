@@ -10,16 +10,16 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * The chat template that a tokenizer's folder brings.
+ * The source of a chat template from a tokenizer folder.
  *
- * @param where file, and in it the key, for messages
- * @param text in Jinja
- * @param tokens texts of special tokens that it may use, by name, such as {@code bos_token}
+ * @param where the file and key, for messages
+ * @param text the Jinja source
+ * @param tokens the special tokens by variable name, such as {@code bos_token}
  */
 public record ChatTemplateText(String where, String text, Map<String, String> tokens) {
     private static final String FILE = "chat_template.jinja";
     private static final String CONFIG = "tokenizer_config.json";
-    /** Where models that also read images have it. */
+    /** The file in which multimodal models store the template. */
     private static final String ALONE = "chat_template.json";
 
     private static final String KEY = "chat_template";
@@ -30,12 +30,15 @@ public record ChatTemplateText(String where, String text, Map<String, String> to
         tokens = Map.copyOf(tokens);
     }
 
-    /** That of a tokenizer's folder, without reading the vocabulary. */
+    /** Reads the template of a tokenizer folder, without loading the vocabulary. */
     public static Optional<ChatTemplateText> in(Path folder) throws IOException {
         return of(new TokenizerFolder(folder));
     }
 
-    /** Looks where transformers does, and in its order; of several templates the one named default counts. */
+    /**
+     * Searches the same files as transformers, in the same order. If there are several templates, it uses the one named
+     * "default".
+     */
     static Optional<ChatTemplateText> of(TokenizerFolder folder) throws IOException {
         ObjectNode config = folder.config();
         if (folder.has(FILE)) {

@@ -10,11 +10,11 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * The forms that one tokenizer's definition has where different versions of Hugging Face's library saved it: they leave out
- * or write out what is taken for granted, and change none of the ids and texts. Pure.
+ * Computes equivalent serializations of a tokenizer definition. Versions of Hugging Face tokenizers differ in which
+ * default values they write, without any effect on encoding or decoding.
  */
 final class DefinitionForms {
-    /** Keys that the library reads; it passes over others. */
+    /** The top-level keys that affect encoding and decoding. */
     private static final List<String> PARTS =
             List.of("added_tokens", "normalizer", "pre_tokenizer", "decoder", "model");
 
@@ -24,7 +24,7 @@ final class DefinitionForms {
     private static final List<String> OF_PAIRS =
             List.of("type", "dropout", "unk_token", "fuse_unk", "byte_fallback", "ignore_merges", "vocab", "merges");
 
-    /** A key that earlier versions did not write, and what is taken for granted without it. */
+    /** A key that older library versions omit, with its default value. */
     private record Young(String key, boolean granted) {}
 
     private static final List<Young> YOUNG =
@@ -32,7 +32,10 @@ final class DefinitionForms {
 
     private DefinitionForms() {}
 
-    /** One form for all savings of a tokenizer, but for affixes that are null or empty. */
+    /**
+     * The canonical form. It is the same for all serializations of a tokenizer, except that an affix may be null or
+     * empty.
+     */
     static ObjectNode full(ObjectNode definition) {
         ObjectNode full = written(definition);
         List<JsonNode> added = new ArrayList<>();
@@ -40,17 +43,17 @@ final class DefinitionForms {
         added.sort(Comparator.comparingInt(token -> token.path("id").asInt()));
         full.putArray("added_tokens").addAll(added);
         for (JsonNode step : full.findParents("trim_offsets")) {
-            // offsets are not asked for
+            // Offsets are never used.
             ((ObjectNode) step).put("trim_offsets", true);
         }
         for (JsonNode step : full.path("decoder").findParents("add_prefix_space")) {
-            // a decoder neither adds nor splits
+            // These options have no effect in a decoder.
             ((ObjectNode) step).put("add_prefix_space", true).put("use_regex", true);
         }
         return full;
     }
 
-    /** The full form, and all that stored digests may have been made of. */
+    /** The canonical form, followed by every form that a stored digest may be based on. */
     static Set<ObjectNode> all(ObjectNode definition) {
         Set<ObjectNode> forms = new LinkedHashSet<>();
         ObjectNode full = full(definition);
@@ -70,7 +73,7 @@ final class DefinitionForms {
         return forms;
     }
 
-    /** With all that is taken for granted written out, and nothing that is not read. */
+    /** Returns a copy with all defaults made explicit and all unused keys removed. */
     private static ObjectNode written(ObjectNode definition) {
         ObjectNode written = definition.deepCopy().retain(PARTS);
         for (String step : List.of("normalizer", "pre_tokenizer", "decoder")) {

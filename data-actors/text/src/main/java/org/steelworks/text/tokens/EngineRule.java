@@ -15,36 +15,32 @@ import org.steelworks.text.bpe.Vocabulary;
 import org.steelworks.text.bpe.WordSplit;
 
 /**
- * Decides which engine works for a tokenizer, from its definition alone: our encoder for those whose every part it
- * repeats exactly, Hugging Face's library for all others, also for definitions that the library may refuse.
+ * Selects a tokenizer's engine from its definition alone. The built-in encoder is used only if it reproduces every
+ * component exactly. All other definitions, including possibly invalid ones, go to Hugging Face tokenizers.
  */
 record EngineRule(JsonNode definition, Vocabulary vocabulary, MergeList merges) {
     private static final Set<String> HARMLESS_PROCESSORS = Set.of("ByteLevel", "TemplateProcessing");
     private static final List<String> ADDED_FLAGS = List.of("single_word", "lstrip", "rstrip", "normalized", "special");
 
-    /** Which engine, and a sentence why. */
+    /** The selected engine, with a human-readable reason. */
     sealed interface Decision {
         String reason();
     }
 
-    /** Our encoder, with what it needs besides vocabulary and merges. */
+    /** The built-in encoder, with the settings that it needs besides the vocabulary and merges. */
     record ByteLevel(ByteLevelBpe.Steps steps, List<AddedToken> added, String reason) implements Decision {}
 
     /** Hugging Face's library. */
     record Library(String reason) implements Decision {}
 
-    /** A part of the definition that our encoder does not have. */
+    /** Thrown for a component that the built-in encoder does not support. */
     private static final class Unknown extends RuntimeException {
         Unknown(String why) {
             super(why, null, false, false);
         }
     }
 
-    /**
-     * Decides.
-     *
-     * @param definition {@code tokenizer.json}; vocabulary and merges of its model may be left out
-     */
+    /** @param definition the content of {@code tokenizer.json}. The model's vocabulary and merges may be empty */
     static Decision decide(JsonNode definition, Vocabulary vocabulary, MergeList merges) {
         try {
             return new EngineRule(definition, vocabulary, merges).byteLevel();
@@ -112,7 +108,10 @@ record EngineRule(JsonNode definition, Vocabulary vocabulary, MergeList merges) 
                 && step.path("trim_offsets").isBoolean();
     }
 
-    /** Without the tokens that frame a sequence, a processor changes no ids; unless its template leaves out the text. */
+    /**
+     * Special tokens are not added, so a post-processor does not change the IDs unless its template omits or repeats
+     * the text.
+     */
     private static void checkProcessor(JsonNode processor) {
         if (processor.isMissingNode() || processor.isNull()) {
             return;
@@ -159,7 +158,7 @@ record EngineRule(JsonNode definition, Vocabulary vocabulary, MergeList merges) 
         throw new Unknown("it splits with a pattern of its own");
     }
 
-    /** The added tokens, if the library gives them the ids that the file says. */
+    /** Reads the added tokens, and checks that the library would assign the same IDs as the file declares. */
     private List<AddedToken> added() {
         Map<String, Integer> given = new HashMap<>();
         int largest = -1;
@@ -189,7 +188,7 @@ record EngineRule(JsonNode definition, Vocabulary vocabulary, MergeList merges) 
         return inOrderOfSearch(added);
     }
 
-    /** Of tokens with one normalized form the library finds the special ones first. */
+    /** Puts special tokens first, because the library prefers them among tokens with the same normalized form. */
     private static List<AddedToken> inOrderOfSearch(List<AddedToken> added) {
         List<AddedToken> ordered =
                 new ArrayList<>(added.stream().filter(AddedToken::special).toList());

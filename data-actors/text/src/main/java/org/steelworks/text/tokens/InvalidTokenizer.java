@@ -2,7 +2,7 @@ package org.steelworks.text.tokens;
 
 import java.io.IOException;
 
-/** A folder does not hold a usable tokenizer; the message says which file, why and what to do. */
+/** Thrown if a folder does not contain a usable tokenizer. The message gives the file, the cause and a remedy. */
 public final class InvalidTokenizer extends IOException {
     public InvalidTokenizer(String message) {
         super(message);

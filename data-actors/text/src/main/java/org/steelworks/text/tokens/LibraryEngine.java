@@ -10,12 +10,15 @@ import java.util.Arrays;
 import java.util.Map;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 
-/** Hugging Face's native library, by way of DJL: knows every kind of tokenizer. Owns native memory until closed. */
+/**
+ * The {@link TokenEngine} that calls the native Hugging Face library through DJL, and supports every tokenizer type. It
+ * owns native memory until it is closed.
+ */
 final class LibraryEngine implements TokenEngine {
     private static final Map<String, String> PLAIN =
             Map.of("addSpecialTokens", "false", "truncation", "do_not_truncate", "padding", "do_not_pad");
 
-    /** Gives a whole {@code tokenizer.json}. */
+    /** Supplies a complete {@code tokenizer.json}. */
     interface Definition {
         String json() throws IOException;
     }
@@ -24,7 +27,7 @@ final class LibraryEngine implements TokenEngine {
     private final HuggingFaceTokenizer library;
     private final Definition literal;
     private final ReentrantReadWriteLock life = new ReentrantReadWriteLock();
-    /** Made when first asked for: few texts need it. */
+    /** The tokenizer for literal encoding. It is created lazily, because few texts need it. */
     private HuggingFaceTokenizer literally;
 
     private LibraryEngine(String name, HuggingFaceTokenizer library, Definition literal) {
@@ -36,10 +39,10 @@ final class LibraryEngine implements TokenEngine {
     /**
      * Loads a tokenizer into the library.
      *
-     * @param whole its definition
-     * @param literal the definition that takes added tokens for text; asked for when first needed
-     * @param name of the tokenizer, for messages
-     * @throws InvalidTokenizer when the library refuses it
+     * @param whole the normal definition
+     * @param literal the definition that treats added tokens as plain text, loaded on first use
+     * @param name the tokenizer's name, for messages
+     * @throws InvalidTokenizer if the library rejects the definition
      */
     static LibraryEngine load(Definition whole, Definition literal, String name) throws IOException {
         return new LibraryEngine(name, open(whole, name), literal);
@@ -70,7 +73,7 @@ final class LibraryEngine implements TokenEngine {
         if (literally == null) {
             life.readLock().lock();
             try {
-                // a closed engine has no handle: this throws, and opens nothing that nobody would close
+                // Throws if the engine is closed, so that no new native tokenizer is leaked.
                 library.getHandle();
                 literally = open(literal, name);
             } catch (IOException e) {
@@ -122,7 +125,7 @@ final class LibraryEngine implements TokenEngine {
         }
     }
 
-    /** DJL fetches a CUDA build of the library where it sees a GPU, and reports its use; neither is wanted. */
+    /** Stops DJL from downloading a CUDA build of the library on GPU machines, and from sending telemetry. */
     private static void stayOffline() {
         Map.of("RUST_FLAVOR", "cpu", "OPT_OUT_TRACKING", "true", "ai.djl.offline", "true")
                 .forEach(System.getProperties()::putIfAbsent);

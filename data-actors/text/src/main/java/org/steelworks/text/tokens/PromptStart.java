@@ -11,10 +11,15 @@ final class PromptStart {
 
     private PromptStart() {}
 
-    /** Reads them; a folder that asks for a BOS token that it does not have is an {@link InvalidTokenizer}. */
+    /**
+     * Returns the prefix IDs.
+     *
+     * @throws InvalidTokenizer if the configuration requires a BOS token that is not in the vocabulary
+     */
     static int[] of(TokenizerFolder folder, TokenizerDefinition definition) throws IOException {
         JsonNode config = folder.config();
-        // This class replaces the post-processor of tokenizer.json by its own; the generic class ignores add_bos_token.
+        // The Llama tokenizer classes replace the post-processor of tokenizer.json. The generic class ignores
+        // add_bos_token.
         if (config.path("tokenizer_class").asText().matches("(Code)?LlamaTokenizer(Fast)?")) {
             return config.path("add_bos_token").asBoolean(true)
                     ? new int[] {bos(folder, config, definition)}

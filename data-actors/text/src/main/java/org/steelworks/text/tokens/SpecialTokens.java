@@ -6,11 +6,11 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * Ids that have a meaning beside their text.
+ * A tokenizer's special and added tokens.
  *
- * @param pad fills up blocks and batches; empty where the tokenizer names none
- * @param eos ends a document or an answer; empty where the tokenizer names none
- * @param byText every special token's literal text and id; they are split off from text before anything else
+ * @param pad the padding token for blocks and batches, or empty if none is defined
+ * @param eos the token that ends a document or an answer, or empty if none is defined
+ * @param byText the ID of each special token by its text. These are matched before any other tokenization
  * @param ordinary the added tokens that are not special, such as {@code <tool_call>}
  */
 public record SpecialTokens(OptionalInt pad, OptionalInt eos, Map<String, Integer> byText, Set<String> ordinary) {

@@ -10,7 +10,7 @@ import java.util.regex.Pattern;
 import org.steelworks.text.bpe.ByteAlphabet;
 import org.steelworks.text.bpe.Vocabulary;
 
-/** The bytes that each token stands for, also where they are a part of a character. Immutable, safe for any thread. */
+/** The raw bytes of each token, which may be an incomplete UTF-8 character. Immutable and thread-safe. */
 final class TokenBytes {
     private static final Pattern SINGLE_BYTE = Pattern.compile("<0x([0-9A-Fa-f]{2})>");
     private static final char VISIBLE_BLANK = '\u2581';
@@ -33,7 +33,7 @@ final class TokenBytes {
         added.forEach((id, text) -> bytes[id] = text.getBytes(StandardCharsets.UTF_8));
     }
 
-    /** Empty where there is no such token. */
+    /** Returns a copy of the token's bytes, or an empty array for an unknown ID. */
     byte[] of(int id) {
         byte[] found = id < bytes.length ? bytes[id] : null;
         return found == null ? new byte[0] : found.clone();

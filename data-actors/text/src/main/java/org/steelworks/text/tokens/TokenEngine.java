@@ -1,17 +1,17 @@
 package org.steelworks.text.tokens;
 
-/** Turns text into ids and back for one tokenizer. Safe for any number of threads until closed. */
+/** Encodes and decodes text for one tokenizer. Thread-safe. */
 interface TokenEngine extends AutoCloseable {
-    /** The ids of a text in valid Unicode. */
+    /** Encodes a text, which must be valid Unicode. */
     int[] encode(String text);
 
-    /** The ids of a text in valid Unicode, none of them that of an added token. */
+    /** Encodes valid Unicode text, treating the strings of added tokens as plain text. */
     int[] encodeLiterally(String text);
 
-    /** The text of ids that are not negative; bytes that are no UTF-8 become U+FFFD. */
+    /** Decodes non-negative IDs. Invalid UTF-8 becomes U+FFFD. */
     String decode(int[] ids, boolean skipSpecial);
 
-    /** Frees what it owns once running calls are done; later calls throw {@link IllegalStateException}. */
+    /** Releases the resources once running calls have finished. Later calls throw {@link IllegalStateException}. */
     @Override
     void close();
 }

@@ -18,12 +18,13 @@ import org.steelworks.text.chat.SpelledTokens;
 import org.steelworks.text.chat.template.value.MarkedText;
 
 /**
- * Turns text into token ids and back, exactly as transformers does with the same files: only {@link #encodePrompt} adds special
- * tokens, literal special strings inside a text become their ids, nothing is cut or padded.
+ * Converts between text and token IDs, exactly as transformers does with the same files. Only {@link #encodePrompt}
+ * adds special tokens. Special-token strings in a text become their IDs. Nothing is truncated or padded.
  *
- * <p>Reads a folder with {@code tokenizer.json}, or with {@code vocab.json}, {@code merges.txt} and
- * {@code tokenizer_config.json}. Needs no network. Safe for any number of threads, which run side by side. Which of two
- * engines works is decided by the files alone ({@link #engine}); one of them owns native memory until {@link #close}.
+ * <p>It loads a folder with {@code tokenizer.json}, or with {@code vocab.json}, {@code merges.txt} and
+ * {@code tokenizer_config.json}, and needs no network. It is thread-safe, and calls run concurrently. The files alone
+ * determine whether the built-in encoder or the Hugging Face library is used (see {@link #engine}). The library holds
+ * native memory until {@link #close}.
  */
 public final class Tokenizer implements AutoCloseable {
     private final TokenizerFolder folder;
@@ -88,19 +89,19 @@ public final class Tokenizer implements AutoCloseable {
     }
 
     /**
-     * The ids of a text.
+     * Encodes a text without adding special tokens.
      *
-     * @throws IllegalArgumentException when the text holds half of a surrogate pair, which no encoding can express
+     * @throws IllegalArgumentException if the text contains an unpaired surrogate
      */
     public int[] encode(String text) {
         return engine.encode(valid(text));
     }
 
     /**
-     * The ids of a plain prompt: {@link #promptStart}, then those of the text. A text that spells its own BOS token gets no
-     * second one. Chat templates write theirs, and shards have none, so both use {@link #encode}.
+     * Encodes a plain prompt with the {@link #promptStart} prefix. A text that already starts with the BOS token gets
+     * no second one. Chat templates write their own BOS token and shards have none, so both use {@link #encode}.
      *
-     * @throws IllegalArgumentException as {@link #encode}
+     * @throws IllegalArgumentException as in {@link #encode}
      */
     public int[] encodePrompt(String text) {
         int[] ids = encode(text);
@@ -109,12 +110,12 @@ public final class Tokenizer implements AutoCloseable {
                 : IntStream.concat(IntStream.of(promptStart), IntStream.of(ids)).toArray();
     }
 
-    /** The ids that transformers puts before a text: the BOS token where this tokenizer adds one. */
+    /** The IDs that transformers prepends to a text: the BOS token, if this tokenizer adds one. */
     public int[] promptStart() {
         return promptStart.clone();
     }
 
-    /** The special token that its folder names {@code bos_token}, whether or not prompts start with it. */
+    /** The configured {@code bos_token}, whether or not prompts start with it. */
     public OptionalInt bos() throws IOException {
         String text = TokenizerFolder.tokenText(folder.config().path("bos_token"));
         if (text.isEmpty()) {
@@ -124,7 +125,10 @@ public final class Tokenizer implements AutoCloseable {
         return id == null ? OptionalInt.empty() : OptionalInt.of(id);
     }
 
-    /** The token that ends a document: its {@code eos_token}, or else the special token that the model in its folder names. */
+    /**
+     * The token that ends a document: {@code eos_token}, or else the special token that {@code eos_token_id} in the
+     * model's config.json names.
+     */
     public OptionalInt endOfText() throws IOException {
         if (special().eos().isPresent() || !folder.has("config.json")) {
             return special().eos();
@@ -134,17 +138,16 @@ public final class Tokenizer implements AutoCloseable {
         return special().byText().containsValue(id) ? OptionalInt.of(id) : OptionalInt.empty();
     }
 
-    /** How many ids at the beginning are {@link #promptStart}: all of it, or 0. */
+    /** The length of {@link #promptStart} if the IDs start with it, and otherwise 0. */
     public int promptStartIn(int[] ids) {
         int length = promptStart.length;
         return ids.length >= length && Arrays.equals(ids, 0, length, promptStart, 0, length) ? length : 0;
     }
 
     /**
-     * The ids of a text as its reader sees it: where it spells an added token, special or not, it gets the
-     * ids of these letters.
+     * Encodes a text, treating the strings of all added tokens, special or not, as plain text.
      *
-     * @throws IllegalArgumentException as {@link #encode}
+     * @throws IllegalArgumentException as in {@link #encode}
      */
     public int[] encodeLiterally(String text) {
         return engine.encodeLiterally(valid(text));
@@ -155,7 +158,7 @@ public final class Tokenizer implements AutoCloseable {
         return new ChatRenderer(template, special().byText().keySet(), special().ordinary());
     }
 
-    /** The ids of a rendered conversation. A special token that a message spells is encoded as text. */
+    /** Encodes a rendered conversation. Special-token strings inside messages are encoded as plain text. */
     public int[] encodeChat(MarkedText text, SpelledTokens tokens) {
         List<SpelledTokens.Piece> pieces = tokens.cut(text);
         return pieces.size() == 1
@@ -179,9 +182,9 @@ public final class Tokenizer implements AutoCloseable {
     }
 
     /**
-     * The text of ids; bytes that are no UTF-8 become U+FFFD.
+     * Decodes token IDs. Invalid UTF-8 becomes U+FFFD.
      *
-     * @param skipSpecial leaves special tokens out
+     * @param skipSpecial whether to omit special tokens
      */
     public String decode(int[] ids, boolean skipSpecial) {
         for (int i = 0; i < ids.length; i++) {
@@ -192,48 +195,51 @@ public final class Tokenizer implements AutoCloseable {
         return engine.decode(ids, skipSpecial);
     }
 
-    /** The bytes that one token stands for, which may be a part of a character; empty where there is no such token. */
+    /** The raw bytes of a token, which may be an incomplete character. Empty for an unknown ID. */
     public byte[] bytes(int id) {
         return identity.bytes(id);
     }
 
-    /** Which engine works and why, as a sentence. */
+    /** A sentence that states which engine is used, and why. */
     public String engine() {
         return reason;
     }
 
-    /** Ids with a meaning beside their text. */
+    /** The special and added tokens. */
     public SpecialTokens special() {
         return identity.special();
     }
 
     /**
-     * The chat template that lies with it, if any. Reads the folder.
+     * Reads the chat template from the tokenizer's folder, if there is one.
      *
-     * @throws InvalidTokenizer when its place holds something else
+     * @throws InvalidTokenizer if the template's entry is malformed
      */
     public Optional<ChatTemplateText> chatTemplate() throws IOException {
         return ChatTemplateText.of(folder);
     }
 
-    /** Distinct tokens, added ones included: what transformers calls the length of the tokenizer. */
+    /** The number of distinct tokens including added ones, like {@code len(tokenizer)} in transformers. */
     public int vocabularySize() {
         return identity.size();
     }
 
-    /** The largest id that {@link #encode} can give; an embedding needs one row more. */
+    /** The largest ID that {@link #encode} can return. An embedding table needs this many rows plus one. */
     public int largestId() {
         return identity.largestId();
     }
 
-    /** SHA-256 over all that decides on ids and text: equal content gives equal digests wherever and however kept. */
+    /**
+     * A SHA-256 digest of everything that affects encoding and decoding. It does not depend on the files' location or
+     * formatting.
+     */
     public String digest() {
         return identity.digest();
     }
 
     /**
-     * Whether a digest that was kept somewhere is this tokenizer's. Also true for one that was made of the same tokenizer as
-     * another version of its library saved it, where {@link #digest} may differ.
+     * Whether a stored digest belongs to this tokenizer. It also accepts digests of the same tokenizer as saved by
+     * other library versions, which may differ from {@link #digest}.
      */
     public boolean hasDigest(String kept) {
         return identity.isOf(kept);
@@ -255,7 +261,7 @@ public final class Tokenizer implements AutoCloseable {
         return -1;
     }
 
-    /** Frees what the engine owns once running calls are done; later calls fail. */
+    /** Releases the engine's resources once running calls have finished. Later calls fail. */
     @Override
     public void close() {
         engine.close();

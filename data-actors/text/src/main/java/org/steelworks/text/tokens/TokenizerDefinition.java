@@ -13,13 +13,13 @@ import org.steelworks.text.bpe.MergeList;
 import org.steelworks.text.bpe.Vocabulary;
 
 /**
- * A tokenizer in the form of {@code tokenizer.json}. The two large parts stand beside the rest, where they take a tenth
- * of the memory of a JSON tree.
+ * The content of a {@code tokenizer.json}. The vocabulary and merges are stored separately, which takes a tenth of the
+ * memory of a JSON tree.
  *
- * @param frame the definition; {@code model.vocab} is an empty object and {@code model.merges} an empty array where the
- *     other two components hold their content
- * @param vocabulary tokens of the model, whatever its kind
- * @param merges pairs of the model; empty where it has none
+ * @param frame the rest of the JSON. {@code model.vocab} and {@code model.merges} are empty placeholders if the other
+ *     two components hold their content
+ * @param vocabulary the model's tokens, for any model type
+ * @param merges the model's merges, or empty if it has none
  */
 public record TokenizerDefinition(ObjectNode frame, Vocabulary vocabulary, MergeList merges) {
     private static final ObjectWriter NODES = TokenizerFolder.JSON.writer();
@@ -33,7 +33,10 @@ public record TokenizerDefinition(ObjectNode frame, Vocabulary vocabulary, Merge
         return DefinitionReader.read(new TokenizerFolder(folder));
     }
 
-    /** Writes a frame with vocabulary and merges in their places; keys are sorted, merges are texts. */
+    /**
+     * Writes the given JSON with the vocabulary and merges filled in. Keys are sorted, and merges are written as
+     * strings.
+     */
     public void write(ObjectNode withFrame, OutputStream out) throws IOException {
         try (JsonGenerator json = TokenizerFolder.JSON.getFactory().createGenerator(out)) {
             json.writeStartObject();

@@ -20,9 +20,9 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 
-/** Reads the files of a tokenizer folder; every complaint names the file. */
+/** Reads the files of a tokenizer folder. Every error message names the file. */
 public final class TokenizerFolder {
-    /** Does not collect the names of fields, of which a vocabulary has 150,000. */
+    /** Field names are not canonicalized, because a vocabulary has 150,000 of them. */
     public static final JsonMapper JSON = JsonMapper.builder(JsonFactory.builder()
                     .disable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES)
                     .streamReadConstraints(StreamReadConstraints.builder()
@@ -47,17 +47,17 @@ public final class TokenizerFolder {
         this.folder = folder;
     }
 
-    /** Takes what it wants from a parser that stands at the beginning of an object, and leaves it at the end. */
+    /** Reads a value from a parser that is at the start of an object, and leaves the parser at the object's end. */
     interface Reading<T> {
         T read(JsonParser json) throws IOException;
     }
 
-    /** {@code tokenizer_config.json}, empty where there is none. */
+    /** The content of {@code tokenizer_config.json}, or an empty object if the file is missing. */
     ObjectNode config() throws IOException {
         return has("tokenizer_config.json") ? object("tokenizer_config.json") : JSON.createObjectNode();
     }
 
-    /** {@code special_tokens_map.json}, empty where there is none. */
+    /** The content of {@code special_tokens_map.json}, or an empty object if the file is missing. */
     ObjectNode specialTokensMap() throws IOException {
         return has("special_tokens_map.json") ? object("special_tokens_map.json") : JSON.createObjectNode();
     }

@@ -17,18 +17,18 @@ import java.util.OptionalInt;
 import java.util.Set;
 import org.steelworks.text.bpe.Vocabulary;
 
-/** What is known of a tokenizer besides how it encodes. Safe for any thread. */
+/** A tokenizer's metadata: special tokens, size, token bytes and digest. Thread-safe. */
 final class TokenizerIdentity {
-    /** What frames and cuts a sequence; ids are taken without either, so it does not count. */
+    /** Keys that the digest excludes, because encoding applies no truncation, padding or post-processing. */
     private static final List<String> NOT_IDENTITY = List.of("version", "truncation", "padding", "post_processor");
 
     private final TokenizerDefinition definition;
     private final SpecialTokens special;
     private final int size;
     private final int largestId;
-    /** Made when first asked for, as it takes longer than all else. */
+    /** Computed lazily, because it takes longer than the rest of loading. */
     private String digest = "";
-    /** Made when first asked for: only who shows single tokens needs it. */
+    /** Built lazily, because only callers that inspect single tokens need it. */
     private TokenBytes bytes;
 
     private TokenizerIdentity(TokenizerDefinition definition, SpecialTokens special, int size, int largestId) {
@@ -38,7 +38,7 @@ final class TokenizerIdentity {
         this.largestId = largestId;
     }
 
-    /** Looks up the tokens with a meaning, which the folder's other files name. */
+    /** Resolves the special tokens that the folder's configuration files name. */
     static TokenizerIdentity of(TokenizerFolder folder, TokenizerDefinition definition) throws IOException {
         Vocabulary vocabulary = definition.vocabulary();
         Map<String, Integer> added = new HashMap<>();
@@ -102,7 +102,7 @@ final class TokenizerIdentity {
         return largestId;
     }
 
-    /** SHA-256 over everything that decides on ids and text, in the form that says all. */
+    /** A SHA-256 digest of everything that affects encoding and decoding, in canonical form. */
     synchronized String digest() {
         if (digest.isEmpty()) {
             digest = digest(DefinitionForms.full(definition.frame()));
@@ -110,7 +110,7 @@ final class TokenizerIdentity {
         return digest;
     }
 
-    /** Whether a digest was made of this tokenizer, in whichever form it was saved then. */
+    /** Whether a digest matches any equivalent serialization of this tokenizer. */
     boolean isOf(String other) {
         return digest().equals(other)
                 || DefinitionForms.all(definition.frame()).stream().skip(1).anyMatch(form -> digest(form)

@@ -1,5 +1,5 @@
 /**
- * Text to token ids and back, for every tokenizer. The only package that knows DJL's tokenizer library, and that decides
- * which engine works: the encoder of {@code data.bpe} or that library.
+ * Converts between text and token IDs for any tokenizer. This is the only package that uses DJL's tokenizer library. It
+ * chooses between that library and the encoder in {@code text.bpe}.
  */
 package org.steelworks.text.tokens;

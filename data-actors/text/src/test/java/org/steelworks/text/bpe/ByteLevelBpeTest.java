@@ -54,7 +54,7 @@ class ByteLevelBpeTest {
         assertThat(encoder().encode("abc")).containsExactly('a', 257);
     }
 
-    /** Both ways of joining give the same, whatever the length. */
+    /** The linear-scan and heap implementations must both match a naive reference. */
     @Test
     void longWordsAreJoinedAsShortOnes() {
         Random random = new Random(3);

@@ -14,14 +14,14 @@ import java.util.Random;
 import org.junit.jupiter.api.Test;
 import org.steelworks.text.tokens.HostileTexts;
 
-/** The table and the hand-written patterns beside Hugging Face's library, for every code point. */
+/** Compares the class table and the split patterns with Hugging Face tokenizers across the Unicode range. */
 class CharacterClassesTest {
     private static final int CHUNK = 2000;
     private static final VersionInfo UNICODE_9 = VersionInfo.getInstance(9);
 
     /**
-     * Classes are those of the character database that ICU brings, and what composes is what is no inert starter there
-     * and known to Unicode 9. A wrong table is written to {@code target}, from where it can be taken.
+     * Regenerates the table from ICU. A code point counts as composing if it is in Unicode 9 and is not an inert
+     * starter. On a mismatch, the correct table is written to {@code target} for copying.
      */
     @Test
     void tableIsUpToDate() throws IOException {
@@ -35,7 +35,7 @@ class CharacterClassesTest {
         }
     }
 
-    /** A run of one class is one word of GPT-2's pattern if all its characters are of that class, else it falls apart. */
+    /** GPT-2's pattern keeps a run as one word only if the library puts all its characters in the same class. */
     @Test
     void eachCodePointIsOfTheLibrarysClass() throws IOException {
         try (SplitLibrary library = new SplitLibrary(WordSplit.GPT2, false)) {
@@ -60,13 +60,13 @@ class CharacterClassesTest {
         }
     }
 
-    /** With each character before, behind and between others, and where case may be folded. */
+    /** Places each character before, after and between others, and in case-insensitive contractions. */
     @Test
     void eachCodePointSplitsAsInTheLibrary() throws IOException {
         List<String> texts = new ArrayList<>();
         StringBuilder text = new StringBuilder();
         for (int codePoint = 0; codePoint <= 0x1FFFF; codePoint++) {
-            // ideographs and syllables are all alike, the class test has them
+            // Skip ideographs and syllables. They all behave alike, and the class test covers them.
             boolean alike = (codePoint > 0x3400 && codePoint < 0x9FFF) || (codePoint > 0xAC00 && codePoint < 0xF8FF);
             boolean rare = codePoint > 0xFFFF && codePoint % 16 != 0;
             if (!alike && !rare) {

@@ -9,7 +9,7 @@ import java.util.Map;
 import org.steelworks.text.Goldens;
 import org.steelworks.text.tokens.Definitions;
 
-/** What Hugging Face's library makes of a text before it merges pairs: its bytes after normalization, and their words. */
+/** Runs the normalizer and pre-tokenizer of Hugging Face tokenizers, as a reference. */
 final class SplitLibrary implements AutoCloseable {
     private final HuggingFaceTokenizer library;
 
@@ -30,10 +30,10 @@ final class SplitLibrary implements AutoCloseable {
     }
 
     /**
-     * The words of a text.
+     * Splits a text into words.
      *
-     * @param bytes takes the normalized text
-     * @return number of the word of each byte
+     * @param bytes receives the normalized text
+     * @return the word index of each byte
      */
     long[] words(String text, java.util.function.Consumer<byte[]> bytes) {
         long encoding = TokenizersLibrary.LIB.encode(library.getHandle(), text, false);

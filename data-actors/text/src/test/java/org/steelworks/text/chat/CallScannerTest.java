@@ -12,7 +12,7 @@ class CallScannerTest {
     private static final String FOUND = "[tide {\"at\": 1.50}]";
     private static final CallFormat BARE = new CallFormat("{\"name\": ", ", \"parameters\": ", "}", "");
 
-    /** The parts of an answer, which must be the same for pieces of every size. */
+    /** Scans an answer with every chunk size, checks that the results agree, and returns the result. */
     private static String scan(CallFormat format, int mostCalls, String answer) {
         Set<String> results = new HashSet<>();
         for (int size = 1; size <= answer.length(); size++) {

@@ -38,7 +38,7 @@ class ChatMlRuleTest {
         assertThat(decide(other)).isEmpty();
     }
 
-    /** Two of them are ChatML until a tool answers, or an assistant thinks. */
+    /** Two of these templates differ from ChatML only in tool results or reasoning. */
     @ParameterizedTest
     @ValueSource(strings = {"square brackets", "white space", "with tools, many lines", "with thoughts"})
     void shouldLeaveOtherFormatsToTheirTemplate(String name) throws IOException {

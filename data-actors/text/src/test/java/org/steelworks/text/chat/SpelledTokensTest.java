@@ -40,7 +40,7 @@ class SpelledTokensTest {
         assertThat(new SpelledTokens(Set.of()).first("<s>")).isEmpty();
     }
 
-    /** Texts of messages have a + in front. */
+    /** A leading + marks an argument as message text. */
     private List<Piece> cut(String... texts) {
         return tokens.cut(MarkedText.joined(List.of(texts).stream()
                 .map(text -> text.startsWith("+") ? MarkedText.ofMessage(text.substring(1)) : MarkedText.of(text))

@@ -93,7 +93,7 @@ class EncodingRuleTest {
     @Test
     void shouldTakeAProgramWithBrokenBytesForUtf8() {
         byte[] program = "int add(int a, int b) { return a + b; }\n".repeat(50).getBytes(UTF_8);
-        // no encoding has these for everyday characters
+        // These bytes are not common characters in any encoding.
         program[700] = (byte) 0x81;
         program[701] = (byte) 0x8D;
 

@@ -24,7 +24,7 @@ import org.steelworks.text.FastTextCases;
 
 final class LabelModelTest {
     private static final long MEMORY = 64 << 20;
-    /** Numbers of the head. */
+    /** Byte offsets of header fields. */
     private static final int VERSION = 4;
 
     private static final int LOSS = 32;

@@ -18,7 +18,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Expected values are what selectolax 0.3.21 gives. */
+/** The expected values come from selectolax 0.3.21. */
 final class HtmlTextTest {
     private static final int MANY = 100_000;
 
@@ -195,7 +195,10 @@ final class HtmlTextTest {
         }
     }
 
-    /** Each would take minutes if a step looked through the open elements, or overflow the stack if it went down. */
+    /**
+     * Each input would take minutes if every step scanned the open elements, or overflow the stack if the parser
+     * recursed.
+     */
     @ParameterizedTest
     @ValueSource(
             strings = {

@@ -46,7 +46,7 @@ class MergeSearchTest {
                 .toList();
     }
 
-    /** The expected ones come from tools/make_merge_cases.py. */
+    /** The expected merges come from tools/make_merge_cases.py. */
     @ParameterizedTest
     @ValueSource(strings = {"chinese", "english", "code"})
     void shouldLearnWhatHuggingFacesTrainerLearns(String corpus) throws IOException {
@@ -67,7 +67,7 @@ class MergeSearchTest {
 
     @Test
     void shouldLeaveRarePairsAlone() {
-        // hand-counted: "ab" three times, "cd" twice
+        // "ab" occurs three times, and "cd" twice.
         assertThat(merges(learn(List.of("ab ab\nab", "cd", "cd"), 1000, 3))).containsExactly("a b");
     }
 

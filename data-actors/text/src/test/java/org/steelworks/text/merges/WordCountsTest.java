@@ -74,7 +74,7 @@ class WordCountsTest {
         }
     }
 
-    /** A word of letters alone, another one for each number. */
+    /** Maps each number to a distinct word that consists only of letters. */
     private static String word(int number) {
         return Integer.toString(number, 36)
                 .chars()

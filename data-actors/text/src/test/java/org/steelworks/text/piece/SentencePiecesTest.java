@@ -63,7 +63,7 @@ final class SentencePiecesTest {
                 .hasMessageContaining("it has no pieces");
         assertThatThrownBy(() -> SentencePieces.of("\\data\\\nngram 1=3".getBytes(StandardCharsets.US_ASCII)))
                 .isInstanceOf(InvalidPieceModel.class);
-        // A trainer's part that says type 3, behind the one piece that stands for the unknown.
+        // A single UNKNOWN piece, followed by a trainer spec with model type 3 (word).
         byte[] word = {0x0A, 7, 0x0A, 3, '?', '?', '?', 0x18, 2, 0x12, 2, 0x18, 3};
         assertThatThrownBy(() -> SentencePieces.of(word)).hasMessageContaining("of type word");
     }

@@ -19,7 +19,7 @@ public final class Definitions {
         return tiny(WordSplit.QWEN2);
     }
 
-    /** The same with another split. */
+    /** {@link TinyTokenizer} with the given split pattern. */
     public static ObjectNode tiny(WordSplit split) {
         ObjectNode definition = Goldens.JSON.createObjectNode();
         definition.put("version", "1.0").putNull("truncation").putNull("padding");
@@ -45,7 +45,7 @@ public final class Definitions {
         return definition;
     }
 
-    /** A step that turns text into bytes, with the split of GPT-2 where nothing else is said. */
+    /** Configures a ByteLevel step, which uses GPT-2's split pattern by default. */
     public static ObjectNode byteLevel(ObjectNode node) {
         return node.put("type", "ByteLevel").put("add_prefix_space", false).put("trim_offsets", true);
     }
@@ -64,7 +64,7 @@ public final class Definitions {
         }
     }
 
-    /** The tokenizer that one cleaning operator counts with. */
+    /** The Pythia tokenizer, which one preprocessing operator uses to count tokens. */
     public static ObjectNode pythia() throws IOException {
         try (InputStream in = Definitions.class.getResourceAsStream("/tokenizers/pythia/tokenizer.json.gz")) {
             return (ObjectNode) Goldens.JSON.readTree(new GZIPInputStream(in));

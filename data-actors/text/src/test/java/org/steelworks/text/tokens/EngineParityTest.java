@@ -16,8 +16,8 @@ import org.steelworks.text.Goldens;
 import org.steelworks.text.bpe.WordSplit;
 
 /**
- * Our encoder beside Hugging Face's library, on random texts. {@code -Dsteel.fuzz.texts=N} takes N texts for each
- * tokenizer in place of {@value #TEXTS}, {@code -Dsteel.fuzz.seed=S} others.
+ * Compares the built-in encoder with Hugging Face tokenizers on random texts. {@code -Dsteel.fuzz.texts=N} sets the
+ * number of texts per tokenizer (default {@value #TEXTS}), and {@code -Dsteel.fuzz.seed=S} sets the seed.
  */
 class EngineParityTest {
     private static final int TEXTS = 1500;
@@ -70,7 +70,7 @@ class EngineParityTest {
         compare(definition, List.of(" lll", "eee", "中", "lll", "hell"));
     }
 
-    /** Tokens join in a way that makes long words and long queues of merges. */
+    /** Uses merges that produce long tokens and long merge queues. */
     @Test
     void longWords() throws IOException {
         ObjectNode definition = doubling();
@@ -104,7 +104,8 @@ class EngineParityTest {
                 if (random.nextInt(3) > 0) {
                     ObjectNode token = Definitions.added(added, 0, content);
                     boolean right = random.nextInt(3) == 0;
-                    // the library ends the process where another token took along the space that strips to its left
+                    // The library aborts the process if another token has already consumed a whitespace token that has
+                    // lstrip.
                     boolean left = random.nextInt(3) == 0 && (right || !content.isBlank());
                     token.put("single_word", random.nextInt(3) == 0).put("lstrip", left);
                     token.put("rstrip", right).put("normalized", random.nextBoolean());
@@ -116,7 +117,7 @@ class EngineParityTest {
         }
     }
 
-    /** Which characters belong to a word, and so hide a token that stands alone. */
+    /** Checks which characters count as word characters, and so prevent a single_word token from matching. */
     @Test
     void eachCharacterBesideATokenThatStandsAlone() throws IOException {
         ObjectNode definition = Definitions.tiny();
@@ -126,7 +127,7 @@ class EngineParityTest {
         List<String> texts = new ArrayList<>();
         StringBuilder text = new StringBuilder();
         for (int codePoint = 0; codePoint <= 0x1FFFF; codePoint++) {
-            // of ideographs, syllables and planes that are hardly assigned some are enough
+            // A sample is enough for ideographs, syllables and sparsely assigned planes.
             boolean alike = (codePoint > 0x3400 && codePoint < 0x9FFF) || (codePoint > 0xAC00 && codePoint < 0xF8FF);
             boolean rare = alike || codePoint > 0x12FFF;
             if (!rare || (codePoint % 64 == 0 && !Character.isSurrogate((char) codePoint))) {
@@ -152,7 +153,7 @@ class EngineParityTest {
                 for (int i = 0; i < TEXTS; i++) {
                     int[] ids = new int[random.nextInt(30)];
                     for (int k = 0; k < ids.length; k++) {
-                        // most tokens that are no whole characters have low ids
+                        // Most tokens that are partial characters have low IDs.
                         ids[k] = random.nextInt(random.nextBoolean() ? 300 : own.largestId() + 10);
                     }
                     boolean skip = random.nextBoolean();
@@ -162,7 +163,10 @@ class EngineParityTest {
         }
     }
 
-    /** Ids as the library gives them: those of the vocabulary where it holds the text, then from {@code first} on. */
+    /**
+     * Numbers the added tokens as the library does: with the vocabulary's ID if there is one, and otherwise
+     * consecutively from {@code first}.
+     */
     private static void renumber(ObjectNode definition, int first) {
         int next = Math.max(first, definition.at("/model/vocab").size());
         for (var token : definition.path("added_tokens")) {
@@ -172,7 +176,7 @@ class EngineParityTest {
         }
     }
 
-    /** "a" doubles up to 64 of them, pairs with "b" have ranks between. */
+    /** A tokenizer whose merges double "a" up to 64 characters, with merges that involve "b" ranked in between. */
     private static ObjectNode doubling() {
         ObjectNode definition = Definitions.tiny();
         ObjectNode vocabulary = (ObjectNode) definition.at("/model/vocab");
@@ -204,7 +208,7 @@ class EngineParityTest {
                 check(ours, library, text);
                 batch.add(text);
             }
-            // words met before come from the cache
+            // Encode again, so that the words come from the cache.
             for (String text : batch.subList(0, Math.min(200, batch.size()))) {
                 check(ours, library, text);
             }

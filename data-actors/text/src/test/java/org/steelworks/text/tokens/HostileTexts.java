@@ -3,7 +3,10 @@ package org.steelworks.text.tokens;
 import java.util.List;
 import java.util.Random;
 
-/** Seeded texts that a tokenizer may stumble over: scripts side by side, marks, line ends, what Unicode has not assigned. */
+/**
+ * Generates seeded texts that are hard to tokenize: mixed scripts, combining marks, line breaks and unassigned code
+ * points.
+ */
 public final class HostileTexts {
     private static final List<String> SNIPPETS = List.of(
             "the",
@@ -114,7 +117,7 @@ public final class HostileTexts {
     private final Random random;
     private final List<String> own;
 
-    /** @param own further snippets, of which every text has some */
+    /** @param own additional snippets to mix into the texts */
     public HostileTexts(long seed, List<String> own) {
         random = new Random(seed);
         this.own = own;

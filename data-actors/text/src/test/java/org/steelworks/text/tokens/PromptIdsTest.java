@@ -11,7 +11,10 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tokenizers like those of Llama 2, Mistral and Llama 3 against transformers; {@code tools/make_prompt_cases.py} writes the cases. */
+/**
+ * Compares tokenizers in the style of Llama 2, Mistral and Llama 3 with transformers.
+ * {@code tools/make_prompt_cases.py} generates the cases.
+ */
 class PromptIdsTest {
     private static final ObjectMapper JSON = new ObjectMapper();
 

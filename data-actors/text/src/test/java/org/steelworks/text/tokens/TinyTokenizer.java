@@ -7,8 +7,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * A byte-level tokenizer small enough to know by heart: id b is the byte b; 256 is "he", 257 is "ll", 258 is "hell";
- * 259, 260 and 261 are the special tokens of the chat format.
+ * A minimal byte-level tokenizer for tests. ID b is byte b, 256 is "he", 257 is "ll" and 258 is "hell". IDs 259 to 261
+ * are the special tokens of the chat format.
  */
 public final class TinyTokenizer {
     public static final int HE = 256;

@@ -76,7 +76,7 @@ class TokenizerTest {
     }
 
     /**
-     * The digests are SHA-256 sums that Python made of the canonical JSON of the definition as it is, and without
+     * The expected digests were computed in Python from the definition's canonical JSON, with and without
      * {@code ignore_merges}.
      */
     @Test
@@ -218,8 +218,8 @@ class TokenizerTest {
             for (int i = 0; i < 20; i++) {
                 tokenizer.encode(text);
             }
-            // 200 encodings of 40,000 tokens take over 400 MiB if none is freed, and that in every round.
-            // The JVM's heap and compiler may grow by 150 MiB in one of them.
+            // A leak would cost over 400 MiB in every round of 200 encodings of 40,000 tokens. The JVM's heap and
+            // compiler may grow by 150 MiB in a single round.
             long mostKiB = 150 * 1024;
             long grownKiB = Long.MAX_VALUE;
             for (int round = 0; round < 3 && grownKiB >= mostKiB; round++) {
@@ -309,7 +309,7 @@ class TokenizerTest {
                 .hasMessageContaining("broken");
     }
 
-    /** Our encoder does not change case. */
+    /** A lowercasing tokenizer, which the built-in encoder does not support, so the library is used. */
     private Path lowerCasing() throws IOException {
         ObjectNode definition = Definitions.tiny();
         definition.putObject("normalizer").put("type", "Lowercase");

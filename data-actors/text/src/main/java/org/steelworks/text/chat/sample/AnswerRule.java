@@ -13,9 +13,10 @@ import org.steelworks.text.chat.Reasoning;
 import org.steelworks.text.chat.template.value.MarkedText;
 
 /**
- * Derives what a model must generate for one answer. The context is the prompt that inference builds from the earlier messages. The
- * target is the template's rendering of the answer as the last turn, with removed reasoning restored, less what the prompt has
- * already opened, through the end token. Pure.
+ * Derives the prompt and training target for one answer. The prompt is the same as inference builds from the earlier
+ * messages. The target is the template's rendering of the answer as the last turn, up to and including the end token.
+ * Reasoning that the template strips is restored, and any prefix that the prompt already contains is removed. Has no
+ * side effects.
  */
 final class AnswerRule {
     private static final String OPEN = Reasoning.OPEN;
@@ -29,7 +30,7 @@ final class AnswerRule {
 
     private final ChatRenderer renderer;
 
-    /** @param trailer what the template writes after the end token, such as a line feed */
+    /** @param trailer the template's text after the end token, such as a line feed */
     record Answer(MarkedText prompt, MarkedText target, MarkedText trailer) {
         /** The text that the prompt of a later answer must start with to share a sample with this one. */
         String text() {
@@ -42,8 +43,8 @@ final class AnswerRule {
     }
 
     /**
-     * @param request adapted to the template
-     * @param index of the answer among its messages
+     * @param request the request, adapted to the template
+     * @param index the index of the answer in its messages
      * @throws UnlearnableAnswer if the answer cannot be derived
      */
     Answer derive(ChatRequest request, int index) {
@@ -143,7 +144,10 @@ final class AnswerRule {
             return turn.toString().startsWith(block) ? turn.from(block.length()) : withoutLeading(EMPTY_BLOCK, turn);
         }
 
-        /** A template gets the reasoning as the row has it, and then inside the text. If it drops both, the block is put back. */
+        /**
+         * Renders the turn with its reasoning. It tries the row's own form first, then inline reasoning. If the
+         * template drops both, the block is reinserted.
+         */
         private MarkedText withReasoning(ChatMessage message) {
             MarkedText turn = turn(message);
             if (has(turn, MessagePart.REASONING)) {
@@ -169,7 +173,10 @@ final class AnswerRule {
                     answer.from(skipBlanks(answer, 0))));
         }
 
-        /** The end of what the template writes before the text of any answer, such as a space or a role that the prompt lacks. */
+        /**
+         * The length of the prefix that the template writes before every answer's text, such as a space or a role that
+         * the prompt lacks.
+         */
         private int startOfText(MarkedText turn) {
             if (!block.isEmpty()) {
                 return 0;
@@ -184,7 +191,7 @@ final class AnswerRule {
             return turn.marks().indexOf(part.mark(index)) >= 0;
         }
 
-        /** If the prompt has opened the block, the model must close it, even where the row has no reasoning. */
+        /** If the prompt has opened the block, the model must close it, even if the row has no reasoning. */
         private MarkedText afterOpening(MarkedText turn) {
             if (block.isEmpty()) {
                 return turn;

@@ -13,13 +13,15 @@ import org.steelworks.text.chat.template.value.MarkedText;
  * text since the last one is encoded again. Safe for any thread.
  */
 public final class PieceEncoder {
-    /** Characters in which a special token is looked for first. Most role headers are shorter. */
+    /** The initial number of characters to search backward for a special token. Most role headers are shorter. */
     private static final int NEAR = 64;
 
     private final Function<MarkedText, int[]> encoder;
     private final SpelledTokens tokens;
 
-    /** SentencePiece tokenizers put a space before a text. A line feed before the text takes that space. */
+    /**
+     * A prefix that absorbs the space that SentencePiece tokenizers prepend. It is a line feed, or empty if not needed.
+     */
     private final MarkedText shield;
 
     /** @param isJoined false if the whole text has a token that crosses the start of the piece, and thus other ids */
@@ -37,7 +39,7 @@ public final class PieceEncoder {
                 : MarkedText.of("");
     }
 
-    /** The ids of the characters from one position up to another. */
+    /** Encodes the range {@code [from, to)} of the text. */
     public Piece encode(MarkedText text, int from, int to) {
         if (from == to) {
             return new Piece(new int[0], true);

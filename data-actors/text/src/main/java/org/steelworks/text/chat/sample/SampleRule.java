@@ -32,10 +32,10 @@ public final class SampleRule {
     }
 
     /**
-     * The sample with the first of some answers, and with as many of the following ones as can share it.
+     * Builds a sample from the first answer and as many following answers as can share it.
      *
-     * @param request adapted to the template
-     * @param answers ascending indexes of messages
+     * @param request the request, adapted to the template
+     * @param answers the message indexes of the answers, ascending
      * @throws UnlearnableAnswer if an answer cannot be derived
      */
     public TextSample first(ChatRequest request, List<Integer> answers) {
@@ -112,7 +112,7 @@ public final class SampleRule {
     }
 
     /**
-     * Locates the answers that are only context, between two positions of a sample. Truncation by turns needs their borders.
+     * Locates the context-only answers in a range of a sample. Truncation by turns needs their boundaries.
      *
      * @param isAnswer tests the index of a message
      */

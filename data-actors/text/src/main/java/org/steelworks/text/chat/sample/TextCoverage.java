@@ -13,17 +13,21 @@ import org.steelworks.text.chat.Reasoning;
 import org.steelworks.text.chat.ToolCall;
 import org.steelworks.text.chat.template.value.MarkedText;
 
-/** Finds the parts of a conversation that none of its samples has whole. White space does not count. Not thread-safe. */
+/**
+ * Finds the parts of a conversation that no training sample contains in full. Whitespace is ignored. Not thread-safe.
+ */
 public final class TextCoverage {
     private final ChatRequest request;
 
-    /** By mark, the largest number of characters that one sample has. */
+    /** For each mark, the maximum number of characters in any one sample. */
     private final int[] rendered;
 
     /** A part that the template has dropped, wholly or partly. For calls, the text is their names. */
     public record Omitted(String role, MessagePart part, String text) {}
 
-    /** @param request as the template got it, with fewer than {@link MessagePart#MAX_MESSAGES} messages */
+    /**
+     * @param request the request as passed to the template, with fewer than {@link MessagePart#MAX_MESSAGES} messages
+     */
     public TextCoverage(ChatRequest request) {
         this.request = request;
         this.rendered = new int[MessagePart.CONTENT.mark(request.messages().size())];
@@ -96,7 +100,7 @@ public final class TextCoverage {
         return count;
     }
 
-    /** False for all that Python's {@code strip} removes. */
+    /** False for every character that Python's {@code strip} removes. */
     private static boolean isVisible(char c) {
         return c > ' ' && (c < 0x85 || (c > 0x85 && !Character.isSpaceChar(c)));
     }

@@ -6,7 +6,7 @@ import org.steelworks.text.chat.template.value.MarkedText;
 /**
  * The text of one training sample.
  *
- * @param targets in order. The text before each is exactly its prompt
+ * @param targets the spans to train on, in order. The text before each is exactly its prompt
  */
 public record TextSample(MarkedText text, List<Span> targets) {
     /** The characters from {@code start} up to {@code end}, which belong to the answer with the index {@code message}. */

@@ -1,2 +1,2 @@
-/** Which text of a conversation fine-tuning learns, and in which context, derived from the chat template. */
+/** Derives the prompts and target spans of fine-tuning samples from a model's chat template. */
 package org.steelworks.text.chat.sample;

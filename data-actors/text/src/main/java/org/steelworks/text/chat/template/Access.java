@@ -10,17 +10,17 @@ import org.steelworks.text.chat.template.value.Run;
 import org.steelworks.text.chat.template.value.Undefined;
 import org.steelworks.text.chat.template.value.Values;
 
-/** {@code value.name} and {@code value[key]}: methods and elements. */
+/** Evaluates attribute access ({@code value.name}) and subscripts ({@code value[key]}). */
 final class Access {
     private Access() {}
 
-    /** A method where there is one of this name, else an element. */
+    /** Evaluates {@code value.name}. A method takes precedence over an element. */
     static Object field(Run run, Object value, String name) {
         Callable method = method(value, name);
         return method != null ? method : element(run, value, MarkedText.of(name));
     }
 
-    /** An element where there is one, else a method of this name. */
+    /** Evaluates {@code value[key]}. An element takes precedence over a method. */
     static Object item(Run run, Object value, Object key) {
         Object element = element(run, value, key);
         Callable method =
@@ -78,7 +78,7 @@ final class Access {
                 + (key instanceof MarkedText || key instanceof Long ? key : "…") + "'");
     }
 
-    /** What a map finds an element by. */
+    /** Checks that a value can be a map key, and returns it. */
     static Object key(Run run, Object key) {
         if (key instanceof List<?> || key instanceof Map<?, ?>) {
             throw run.failure("it looks for " + Values.type(key) + " among the keys of a map");

@@ -8,21 +8,21 @@ import org.steelworks.text.chat.template.Token.Kind;
 import org.steelworks.text.chat.template.value.Arguments;
 import org.steelworks.text.chat.template.value.Values;
 
-/** Reads what a call is given. */
+/** Parses the argument list of a call. */
 record ArgumentParser(Cursor at, ExpressionParser expressions) {
-    /** The arguments as they are when the call comes. */
+    /** Parsed arguments, which are evaluated at call time. */
     interface Given {
         Given NOTHING = scope -> Arguments.NONE;
 
         Arguments in(Scope scope);
     }
 
-    /** One value of a call, or all of a list or map. */
+    /** One positional or keyword argument, or a {@code *args} or {@code **kwargs} expansion. */
     private interface Gift {
         void add(Scope scope, List<Object> placed, Map<String, Object> named);
     }
 
-    /** All between two round brackets. */
+    /** Parses a parenthesized argument list. */
     Given read() {
         at.mustSign("(");
         List<Gift> gifts = new ArrayList<>();

@@ -11,11 +11,11 @@ import org.steelworks.text.chat.template.value.Undefined;
 import org.steelworks.text.chat.template.value.Values;
 import org.steelworks.text.chat.template.value.Written;
 
-/** What a template can ask of a value with {@code is}. */
+/** A Jinja test, as in {@code value is defined}. */
 interface Check {
     boolean of(Run run, Object value, Arguments arguments);
 
-    /** Null where none has this name. */
+    /** Returns the test with this name, or null. */
     static Check named(String name) {
         return switch (name) {
             case "defined" -> (run, value, given) -> !(value instanceof Undefined);

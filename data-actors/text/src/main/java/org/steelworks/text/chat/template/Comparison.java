@@ -11,7 +11,7 @@ import org.steelworks.text.chat.template.value.Undefined;
 import org.steelworks.text.chat.template.value.Values;
 import org.steelworks.text.chat.template.value.Written;
 
-/** Whether two values are equal, one less than the other, or one within the other. */
+/** Evaluates the equality, ordering and membership operators. */
 final class Comparison {
     private Comparison() {}
 
@@ -59,7 +59,7 @@ final class Comparison {
         return left.equals(right);
     }
 
-    /** Negative where the left one is less. */
+    /** Compares two values. The result is negative if the left one is smaller. */
     static int order(Run run, Object left, Object right) {
         if (Arithmetic.isNumber(left) && Arithmetic.isNumber(right)) {
             return left instanceof Double || right instanceof Double

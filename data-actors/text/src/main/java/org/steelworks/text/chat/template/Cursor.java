@@ -4,9 +4,9 @@ import java.util.List;
 import org.steelworks.text.chat.template.Token.Kind;
 import org.steelworks.text.chat.template.value.UnknownConstruct;
 
-/** Goes through a template's tokens, and counts how deeply its parts lie in one another. */
+/** The parser's position in a template's tokens. It also tracks the nesting depth. */
 final class Cursor {
-    /** Four times what the deepest of 159 known templates has; a thread's stack holds it. */
+    /** The nesting limit: four times the deepest of 159 known templates, and shallow enough for a thread's stack. */
     private static final int NESTING = 40;
 
     private final List<Token> tokens;

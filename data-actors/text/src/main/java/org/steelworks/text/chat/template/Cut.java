@@ -6,11 +6,11 @@ import org.steelworks.text.PythonCharacters;
 import org.steelworks.text.PythonText;
 import org.steelworks.text.chat.template.value.MarkedText;
 
-/** Parts of texts, as Python's methods cut them. */
+/** Python's strip and split methods for {@link MarkedText}. */
 final class Cut {
     private Cut() {}
 
-    /** Without white space, or the characters named, at its ends. */
+    /** Strips the given characters, or whitespace if {@code characters} is null. */
     static MarkedText strip(MarkedText text, String characters, boolean left, boolean right) {
         String all = text.toString();
         int from = 0;
@@ -28,7 +28,7 @@ final class Cut {
         return characters == null ? PythonCharacters.isSpace(c) : characters.indexOf(c) >= 0;
     }
 
-    /** The pieces between separators, at most so many cuts from the left. */
+    /** Splits at a separator at most {@code cuts} times, like {@code str.split}. */
     static List<Object> split(MarkedText text, String separator, int cuts) {
         List<Object> pieces = new ArrayList<>();
         String all = text.toString();
@@ -41,7 +41,7 @@ final class Cut {
         return pieces;
     }
 
-    /** The same from the right. */
+    /** Splits from the right, like {@code str.rsplit}. */
     static List<Object> splitRight(MarkedText text, String separator, int cuts) {
         List<Object> pieces = new ArrayList<>();
         String all = text.toString();
@@ -55,7 +55,7 @@ final class Cut {
         return pieces;
     }
 
-    /** The words between white space. */
+    /** Splits at runs of whitespace. */
     static List<Object> words(MarkedText text, int cuts) {
         List<Object> words = new ArrayList<>();
         String all = text.toString();

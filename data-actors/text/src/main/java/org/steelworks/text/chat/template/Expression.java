@@ -1,6 +1,9 @@
 package org.steelworks.text.chat.template;
 
-/** A part of a template that has a value; see {@link org.steelworks.text.chat.template.value.Values} for what that can be. */
+/**
+ * A compiled template expression. {@link org.steelworks.text.chat.template.value.Values} describes the possible result
+ * types.
+ */
 interface Expression {
     Object in(Scope scope);
 }

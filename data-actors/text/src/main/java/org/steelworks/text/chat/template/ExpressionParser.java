@@ -14,8 +14,8 @@ import org.steelworks.text.chat.template.value.Values;
 import org.steelworks.text.chat.template.value.Written;
 
 /**
- * Reads expressions. One method for each strength of binding, the weakest first. What is chained is a list and no tree, so
- * that only brackets and conditions nest.
+ * A recursive-descent expression parser with one method per precedence level, lowest first. Operator chains are stored
+ * as flat lists, so only brackets and conditionals add nesting.
  */
 final class ExpressionParser {
     private static final Set<String> COMPARISONS = Set.of("==", "!=", "<", "<=", ">", ">=", "in");
@@ -38,7 +38,7 @@ final class ExpressionParser {
         return links;
     }
 
-    /** One value, or several with commas, which are a list then. */
+    /** Parses one expression, or a comma-separated tuple. */
     Expression several() {
         Expression first = one();
         if (!at.isSign(",")) {
@@ -78,7 +78,7 @@ final class ExpressionParser {
         return value;
     }
 
-    /** Without a condition behind it, as {@code for} takes its list. */
+    /** Parses an expression without a trailing {@code if}, as needed for the iterable of a {@code for} loop. */
     Expression or() {
         return either("or", true, this::and);
     }
@@ -87,7 +87,10 @@ final class ExpressionParser {
         return either("and", false, this::not);
     }
 
-    /** The first value that decides the whole, or the last one. */
+    /**
+     * Parses a short-circuiting chain. It evaluates to the first operand whose truth value equals {@code decides}, or
+     * else to the last.
+     */
     private Expression either(String word, boolean decides, Supplier<Expression> part) {
         Expression first = part.get();
         if (!at.isName(word)) {

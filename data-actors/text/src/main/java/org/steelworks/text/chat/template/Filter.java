@@ -16,11 +16,11 @@ import org.steelworks.text.chat.template.value.Undefined;
 import org.steelworks.text.chat.template.value.Values;
 import org.steelworks.text.chat.template.value.Written;
 
-/** What a template can make of a value with {@code |}. */
+/** A Jinja filter, as in {@code value | trim}. */
 interface Filter {
     Object of(Run run, Object value, Arguments arguments);
 
-    /** Null where none has this name. */
+    /** Returns the filter with this name, or null. */
     static Filter named(String name) {
         return switch (name) {
             case "trim" -> (run, value, given) -> TextMethods.strip(run, Written.text(run, value), given, true, true);
@@ -29,7 +29,7 @@ interface Filter {
             case "capitalize" -> (run, value, given) -> Letters.capitalized(run, Written.text(run, value));
             case "title" -> (run, value, given) -> title(run, Written.text(run, value));
             case "string" -> (run, value, given) -> Written.text(run, value);
-            // marks text that needs no escapes for web pages, which nothing here gets
+            // Output is never HTML-escaped here, so "safe" only converts to a string.
             case "safe" -> (run, value, given) -> Written.text(run, value);
             case "tojson" -> Json::of;
             case "length", "count" -> (run, value, given) -> length(run, value);

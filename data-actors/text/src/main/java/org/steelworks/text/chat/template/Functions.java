@@ -14,9 +14,9 @@ import org.steelworks.text.chat.template.value.Undefined;
 import org.steelworks.text.chat.template.value.Values;
 import org.steelworks.text.chat.template.value.Written;
 
-/** The functions that every template finds, those of Jinja and of transformers. */
+/** The global functions that Jinja and transformers provide to templates. */
 final class Functions {
-    /** Gives date and time. */
+    /** The name of the function that formats the current date and time. */
     static final String TIME = "strftime_now";
 
     private static final Map<String, Callable> ALL = Map.of(

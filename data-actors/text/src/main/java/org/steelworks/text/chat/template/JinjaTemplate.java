@@ -8,8 +8,8 @@ import org.steelworks.text.chat.template.value.TextBuilder;
 import org.steelworks.text.chat.template.value.Values;
 
 /**
- * A chat template in Jinja, with the settings, functions and forbidden things of transformers: it writes the same text. A run
- * ends after a bounded number of steps, whatever the template does. Immutable, safe for any thread.
+ * A compiled Jinja chat template. It has the same settings, functions and sandbox restrictions as in transformers, and
+ * renders the same text. Rendering always ends within a bounded number of steps. Immutable and thread-safe.
  */
 public final class JinjaTemplate {
     private final Statement whole;
@@ -22,7 +22,12 @@ public final class JinjaTemplate {
         this.asksForTime = asksForTime;
     }
 
-    /** @throws org.steelworks.text.chat.template.value.UnknownConstruct where it has a statement, filter or test that is not known, or is no template */
+    /**
+     * Compiles a template.
+     *
+     * @throws org.steelworks.text.chat.template.value.UnknownConstruct on a syntax error, or an unsupported statement
+     *     or test
+     */
     public static JinjaTemplate of(String template) {
         Cursor at = new Cursor(Lexer.cut(template));
         ExpressionParser expressions = new ExpressionParser(at);
@@ -30,18 +35,20 @@ public final class JinjaTemplate {
         return new JinjaTemplate(whole, at.nesting(), expressions.links().asksForTime());
     }
 
-    /** Whether the same conversation may give another text at another time. */
+    /** Whether the output may depend on the current time. */
     public boolean asksForTime() {
         return asksForTime;
     }
 
     /**
-     * The text that it makes.
+     * Renders the template.
      *
-     * @param values by name: {@link MarkedText}, texts, which count as the template's own, whole numbers, truth values, null,
-     *     lists and maps of them
-     * @throws org.steelworks.text.chat.template.value.RefusedConversation where the template raises an exception, or does what is one for transformers
-     * @throws org.steelworks.text.chat.template.value.UnknownConstruct where it comes to a function or method that is not known
+     * @param values the variables by name: {@link MarkedText}, strings (marked as template text), integers, booleans,
+     *     null, and lists and maps of these
+     * @throws org.steelworks.text.chat.template.value.RefusedConversation if the template raises an exception, or hits
+     *     an error that transformers would also raise
+     * @throws org.steelworks.text.chat.template.value.UnknownConstruct if it reaches an unsupported filter, function or
+     *     method
      */
     public MarkedText render(Map<String, ?> values, LocalDateTime now) {
         Object given = Values.of(values);

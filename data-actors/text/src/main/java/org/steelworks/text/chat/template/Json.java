@@ -14,7 +14,7 @@ import org.steelworks.text.chat.template.value.Undefined;
 import org.steelworks.text.chat.template.value.Values;
 import org.steelworks.text.chat.template.value.Written;
 
-/** Values as JSON, with the white space of Python's {@code json.dumps}. */
+/** Implements the {@code tojson} filter, with the spacing of Python's {@code json.dumps}. */
 final class Json {
     private final Run run;
     private final TextBuilder out;

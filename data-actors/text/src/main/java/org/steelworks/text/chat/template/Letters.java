@@ -7,7 +7,7 @@ import org.steelworks.text.chat.template.value.MarkedText;
 import org.steelworks.text.chat.template.value.Run;
 import org.steelworks.text.chat.template.value.TextBuilder;
 
-/** Small and capital letters. */
+/** Case conversions that preserve a text's marks. */
 final class Letters {
     private Letters() {}
 
@@ -19,7 +19,10 @@ final class Letters {
         return whole(run, text, all -> all.toLowerCase(Locale.ROOT));
     }
 
-    /** As a whole, since the form of a letter may depend on its neighbours; one by one where the length changes. */
+    /**
+     * Converts the whole string at once, because case mapping can depend on context. Falls back to single code points
+     * if the length changes.
+     */
     private static MarkedText whole(Run run, MarkedText text, UnaryOperator<String> change) {
         run.spend(text.length());
         String changed = change.apply(text.toString());
@@ -50,7 +53,7 @@ final class Letters {
                 .build();
     }
 
-    /** Each letter behind no letter is a capital. */
+    /** Capitalizes each letter that does not follow a cased letter, and lowercases the rest. */
     static MarkedText title(Run run, MarkedText text) {
         boolean[] within = {false};
         return each(run, text, c -> {

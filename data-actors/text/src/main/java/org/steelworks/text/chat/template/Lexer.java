@@ -11,8 +11,8 @@ import org.steelworks.text.chat.template.Token.Kind;
 import org.steelworks.text.chat.template.value.UnknownConstruct;
 
 /**
- * Cuts a template into its texts, words and signs. White space around tags goes as transformers has it: a statement or
- * comment takes what indents it and the line break behind it.
+ * Tokenizes a Jinja template. As in transformers ({@code lstrip_blocks} and {@code trim_blocks}), the indentation
+ * before a statement or comment and the line break after it are removed.
  */
 final class Lexer {
     private static final Pattern WORD = Pattern.compile(
@@ -29,7 +29,7 @@ final class Lexer {
     private final List<Token> tokens = new ArrayList<>();
     private int at;
     private int line = 1;
-    /** How far the lines are counted. */
+    /** The offset up to which lines have been counted. */
     private int counted;
 
     private boolean beginsLine = true;
@@ -40,7 +40,7 @@ final class Lexer {
 
     static List<Token> cut(String template) {
         String lines = template.replace("\r\n", "\n").replace('\r', '\n');
-        // as Jinja does with files, the line break at the end is none of the template's
+        // Like Jinja, drop a single trailing line break.
         Lexer lexer = new Lexer(lines.endsWith("\n") ? lines.substring(0, lines.length() - 1) : lines);
         lexer.run();
         return lexer.tokens;
@@ -76,7 +76,7 @@ final class Lexer {
         return -1;
     }
 
-    /** The text up to a tag, without white space that the tag takes. */
+    /** Emits the text before a tag, after applying the tag's whitespace control. */
     private void text(int to, char control, boolean isOutput) {
         String text = all.substring(at, to);
         int begin = text.lastIndexOf('\n') + 1;
@@ -116,7 +116,7 @@ final class Lexer {
         behind(control, true);
     }
 
-    /** Takes the white space behind a tag that belongs to it. */
+    /** Skips the whitespace after a tag, according to its whitespace control. */
     private void behind(String control, boolean takesLineBreak) {
         int end = at;
         if (control.equals("-")) {
@@ -169,7 +169,7 @@ final class Lexer {
         }
     }
 
-    /** Within brackets a sign such as }} does not end the tag. */
+    /** Tracks open brackets, because a closing delimiter inside brackets does not end the tag. */
     private void balance(char sign, Deque<Character> open) {
         int opening = "([{".indexOf(sign);
         if (opening >= 0) {

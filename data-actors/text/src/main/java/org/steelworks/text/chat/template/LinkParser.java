@@ -15,11 +15,11 @@ import org.steelworks.text.chat.template.value.Undefined;
 import org.steelworks.text.chat.template.value.UnknownConstruct;
 import org.steelworks.text.chat.template.value.Values;
 
-/** Reads a value with what follows it: fields, calls, filters and tests. */
+/** Parses a primary expression and its postfix operations: attributes, subscripts, calls, filters and tests. */
 final class LinkParser {
     private static final Set<String> NO_ARGUMENTS = Set.of("else", "or", "and");
 
-    /** Makes the next value of one. */
+    /** One postfix operation. */
     private interface Link {
         Object of(Object value, Scope scope);
     }
@@ -36,12 +36,12 @@ final class LinkParser {
         this.arguments = new ArgumentParser(at, expressions);
     }
 
-    /** Whether any of the expressions so far asks what time it is. */
+    /** Whether any expression parsed so far uses the current time. */
     boolean asksForTime() {
         return values.asksForTime();
     }
 
-    /** A sign in front of a number binds more strongly than a filter behind it. */
+    /** Parses a unary expression. Unary plus and minus bind more tightly than filters. */
     Expression read() {
         int minus = 0;
         int signs = 0;
@@ -126,7 +126,7 @@ final class LinkParser {
         return (value, scope) -> call(value, scope, given.in(scope));
     }
 
-    /** The call of a function that gets one more value, by name. */
+    /** Parses a function call, and adds one extra keyword argument to it. */
     Expression callWith(String name, Expression more) {
         Expression function = values.name(at.name());
         Given given = arguments.read();
@@ -146,7 +146,7 @@ final class LinkParser {
                 .failure(value instanceof Undefined missing ? missing.why() : "it calls " + Values.type(value));
     }
 
-    /** A filter by its name, with what is given to it. */
+    /** Parses a filter name and its arguments. */
     private Link filter() {
         int line = at.token().line();
         String name = at.name();
@@ -161,7 +161,7 @@ final class LinkParser {
         return (value, scope) -> filter.of(scope.run(), value, given.in(scope));
     }
 
-    /** All filters behind one another, for a whole piece of the template. */
+    /** Parses a filter chain that applies to a block's output. */
     Expression filtered(Expression value) {
         List<Link> links = new ArrayList<>();
         links.add(filter());
@@ -181,7 +181,7 @@ final class LinkParser {
         return (value, scope) -> check.of(scope.run(), value, given.in(scope)) != negated;
     }
 
-    /** The value that a test is given without brackets. */
+    /** Parses a test's argument when it has no parentheses. */
     private Given argument() {
         Expression value = values.read();
         List<Link> links = new ArrayList<>();

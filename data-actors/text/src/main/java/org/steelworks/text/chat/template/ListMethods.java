@@ -4,14 +4,14 @@ import java.util.List;
 import java.util.Set;
 import org.steelworks.text.chat.template.value.Callable;
 
-/** The methods of lists, but for those that change them, which transformers forbids. */
+/** Python's list methods. Mutating methods fail, as in the sandbox of transformers. */
 final class ListMethods {
     private static final Set<String> CHANGES =
             Set.of("append", "clear", "extend", "insert", "pop", "remove", "reverse", "sort");
 
     private ListMethods() {}
 
-    /** Null where lists have no such method. */
+    /** Returns the bound method, or null if lists have no such method. */
     static Callable named(List<?> list, String name) {
         if (CHANGES.contains(name)) {
             return (run, given) -> {

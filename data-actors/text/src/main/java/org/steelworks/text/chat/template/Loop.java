@@ -6,10 +6,10 @@ import org.steelworks.text.chat.template.value.TextBuilder;
 import org.steelworks.text.chat.template.value.Values;
 
 /**
- * A {@code for}.
+ * A {@code for} statement.
  *
- * @param condition which elements count, or null for all of them
- * @param otherwise is written where there are none
+ * @param condition the element filter, or null for none
+ * @param otherwise the {@code else} body, which is rendered if no elements remain
  */
 record Loop(int line, Target target, Expression values, Expression condition, Statement body, Statement otherwise)
         implements Statement {

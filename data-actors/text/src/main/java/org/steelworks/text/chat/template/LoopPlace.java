@@ -6,10 +6,10 @@ import org.steelworks.text.chat.template.value.Callable;
 import org.steelworks.text.chat.template.value.Run;
 import org.steelworks.text.chat.template.value.Undefined;
 
-/** What the body of a {@code for} finds as {@code loop}. */
+/** The {@code loop} variable in the body of a {@code for} statement. */
 final class LoopPlace {
     private final List<?> list;
-    /** What {@code loop.changed()} was given last, for all rounds. */
+    /** Holds the arguments of the latest {@code loop.changed()} call. All iterations share it. */
     private final Object[] known;
 
     private final int index;
@@ -20,7 +20,7 @@ final class LoopPlace {
         this.known = known;
     }
 
-    /** A field by its name. */
+    /** Returns the attribute with this name. */
     Object field(String name) {
         int size = list.size();
         return switch (name) {

@@ -8,14 +8,14 @@ import org.steelworks.text.chat.template.value.Callable;
 import org.steelworks.text.chat.template.value.TextBuilder;
 import org.steelworks.text.chat.template.value.Undefined;
 
-/** A part of a template that is called by its name, or that is handed to another one as {@code caller}. */
+/** A Jinja macro, or the body of a {@code call} block, which is passed to a macro as {@code caller}. */
 record Macro(String name, List<Parameter> parameters, Statement body) {
     private static final String CALLER = "caller";
 
-    /** @param usual null where there is no default */
+    /** @param usual the default value, or null if there is none */
     record Parameter(String name, Expression usual) {}
 
-    /** As a value that sees the names around it. */
+    /** Returns a closure over the enclosing scope. */
     Callable in(Scope around) {
         String[] names = parameters.stream().map(Parameter::name).toArray(String[]::new);
         return (run, given) -> {

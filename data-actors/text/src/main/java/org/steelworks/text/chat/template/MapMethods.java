@@ -9,13 +9,13 @@ import org.steelworks.text.chat.template.value.Run;
 import org.steelworks.text.chat.template.value.Tuple;
 import org.steelworks.text.chat.template.value.Values;
 
-/** The methods of maps, but for those that change them, which transformers forbids. */
+/** Python's dict methods. Mutating methods fail, as in the sandbox of transformers. */
 final class MapMethods {
     private static final Set<String> CHANGES = Set.of("clear", "pop", "popitem", "setdefault", "update");
 
     private MapMethods() {}
 
-    /** Null where maps have no such method. */
+    /** Returns the bound method, or null if dicts have no such method. */
     static Callable named(Map<?, ?> map, String name) {
         if (CHANGES.contains(name)) {
             return (run, given) -> {

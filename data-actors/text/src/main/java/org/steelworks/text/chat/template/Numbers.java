@@ -6,7 +6,7 @@ import org.steelworks.text.chat.template.value.MarkedText;
 import org.steelworks.text.chat.template.value.Run;
 import org.steelworks.text.chat.template.value.Undefined;
 
-/** Numbers that texts spell. */
+/** Implements the {@code int} and {@code float} filters. */
 final class Numbers {
     private Numbers() {}
 

@@ -2,14 +2,14 @@ package org.steelworks.text.chat.template;
 
 import org.steelworks.text.chat.template.value.UnknownConstruct;
 
-/** What a quoted text of a template stands for, with the escapes of Python. */
+/** Decodes the Python escape sequences in a string literal. */
 final class QuotedText {
     private static final String SHORT = "\\'\"abfnrtv";
     private static final String MEANT = "\\'\"\u0007\b\f\n\r\t\u000B";
 
     private QuotedText() {}
 
-    /** @param inner what stands between the quotes */
+    /** @param inner the text between the quotes */
     static String read(String inner, int line) {
         StringBuilder text = new StringBuilder();
         int at = 0;
@@ -51,7 +51,7 @@ final class QuotedText {
                 return number;
             }
         } catch (NumberFormatException e) {
-            // said below, as for a number that is too short or too large
+            // Reported below, like a truncated or out-of-range escape.
         }
         throw new UnknownConstruct(line, "an escape that is no character: \\" + inner.substring(from - 1));
     }

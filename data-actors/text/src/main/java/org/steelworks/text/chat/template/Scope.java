@@ -5,7 +5,7 @@ import java.util.Map;
 import org.steelworks.text.chat.template.value.Run;
 import org.steelworks.text.chat.template.value.Undefined;
 
-/** The names that a part of a template sees. What is set within a loop or macro is gone behind it. */
+/** A variable scope. Variables set inside a loop or macro are not visible outside it. */
 final class Scope {
     private final Run run;
     private final Scope around;

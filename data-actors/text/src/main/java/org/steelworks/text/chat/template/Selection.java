@@ -9,7 +9,9 @@ import org.steelworks.text.chat.template.value.Tuple;
 import org.steelworks.text.chat.template.value.Undefined;
 import org.steelworks.text.chat.template.value.Values;
 
-/** Filters that go through a list with another filter, a test, or the name of a field. */
+/**
+ * Implements the list filters that take a filter, test or attribute name, such as {@code map} and {@code selectattr}.
+ */
 final class Selection {
     private Selection() {}
 
@@ -62,7 +64,7 @@ final class Selection {
         return chosen;
     }
 
-    /** A field, or with dots one within another; the element itself where no field is named. */
+    /** Resolves a dotted attribute path. Returns the element itself if no attribute is named. */
     static Object attribute(Run run, Object element, Object name) {
         if (name instanceof Undefined || name == null) {
             return element;
@@ -78,7 +80,7 @@ final class Selection {
         return value;
     }
 
-    /** What an element is sorted by. */
+    /** The sort key of an element. */
     static Object key(Run run, Object element, Object attribute, boolean isExact) {
         Object key = attribute(run, element, attribute);
         if (key instanceof Tuple pair) {

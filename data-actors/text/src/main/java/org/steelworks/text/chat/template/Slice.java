@@ -9,11 +9,11 @@ import org.steelworks.text.chat.template.value.Tuple;
 import org.steelworks.text.chat.template.value.Undefined;
 import org.steelworks.text.chat.template.value.Values;
 
-/** {@code value[from:to:step]} as in Python, of texts and lists. */
+/** Python's slicing, {@code value[from:to:step]}, for strings and lists. */
 final class Slice {
     private Slice() {}
 
-    /** Borders are null where none stand. */
+    /** Omitted bounds are null. */
     static Object of(Run run, Object value, Object from, Object to, Object by) {
         int step = by == null ? 1 : Values.count(run, by);
         if (step == 0) {

@@ -3,9 +3,9 @@ package org.steelworks.text.chat.template;
 import java.util.List;
 import org.steelworks.text.chat.template.value.TextBuilder;
 
-/** A part of a template that writes. */
+/** A compiled template statement. */
 interface Statement {
-    /** How a loop around it goes on. */
+    /** The control flow after a statement: proceed normally, {@code continue} or {@code break}. */
     enum Then {
         ON,
         NEXT_ROUND,

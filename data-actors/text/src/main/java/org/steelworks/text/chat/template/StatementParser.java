@@ -11,7 +11,7 @@ import org.steelworks.text.chat.template.value.UnknownConstruct;
 import org.steelworks.text.chat.template.value.Values;
 import org.steelworks.text.chat.template.value.Written;
 
-/** Reads texts, outputs and statements. */
+/** Parses literal text, output tags and statements. */
 record StatementParser(Cursor at, ExpressionParser expressions) {
     private static final Statement NOTHING = (scope, out) -> Then.ON;
 
@@ -20,9 +20,9 @@ record StatementParser(Cursor at, ExpressionParser expressions) {
     }
 
     /**
-     * All up to a statement that ends it, of which the name is next then.
+     * Parses a block up to one of the {@code ends} keywords, and leaves the cursor on that keyword.
      *
-     * @param word the statement that has this body
+     * @param word the keyword that opened the block, for error messages
      */
     private Statement body(String word, Set<String> ends) {
         at.enter();
@@ -50,7 +50,7 @@ record StatementParser(Cursor at, ExpressionParser expressions) {
         return parts.size() == 1 ? parts.get(0) : Statement.all(parts);
     }
 
-    /** A body with its end, up to the end of that tag. */
+    /** Parses a block and its end keyword, and leaves the cursor on the end tag's closing delimiter. */
     private Statement closed(String word) {
         at.close();
         Statement body = body(word, Set.of("end" + word));
@@ -99,7 +99,7 @@ record StatementParser(Cursor at, ExpressionParser expressions) {
                         yield output(line, filtered);
                     }
                     case "generation" -> {
-                        // marks what an assistant said, for training; writes no more than its body
+                        // This tag marks assistant text for training in transformers. Here it only renders its body.
                         Part part = new Part();
                         part.body = closed(word);
                         yield output(line, part);
@@ -112,7 +112,7 @@ record StatementParser(Cursor at, ExpressionParser expressions) {
         return statement;
     }
 
-    /** What a body writes, as a value. */
+    /** An expression that evaluates to a block's rendered output. */
     private static final class Part implements Expression {
         private Statement body;
 
@@ -262,7 +262,7 @@ record StatementParser(Cursor at, ExpressionParser expressions) {
         return parameters;
     }
 
-    /** Calls a macro that writes this body where it wants to. */
+    /** Parses a {@code call} block, which passes its body to a macro as {@code caller}. */
     private Statement call(int line) {
         List<Macro.Parameter> parameters = at.isSign("(") ? parameters() : List.of();
         Expression call = expressions.links().callWith("caller", scope -> scope.get(" caller"));

@@ -5,7 +5,7 @@ import org.steelworks.text.chat.template.value.MarkedText;
 import org.steelworks.text.chat.template.value.Namespace;
 import org.steelworks.text.chat.template.value.Values;
 
-/** Where a value goes: a name, a field of a namespace, or several of them. */
+/** An assignment target: a variable, a namespace attribute, or a tuple of targets. */
 interface Target {
     void set(Scope scope, Object value);
 

@@ -15,13 +15,13 @@ import org.steelworks.text.chat.template.value.Tuple;
 import org.steelworks.text.chat.template.value.Undefined;
 import org.steelworks.text.chat.template.value.Values;
 
-/** The methods of texts. */
+/** Python's string methods. */
 final class TextMethods {
     private interface Method {
         Object of(Run run, MarkedText text, Arguments arguments);
     }
 
-    /** Those that Python has beside these. */
+    /** The Python string methods that are not implemented. */
     private static final Set<String> UNKNOWN = Set.of(
             "casefold",
             "center",
@@ -104,7 +104,7 @@ final class TextMethods {
 
     private TextMethods() {}
 
-    /** Null where texts have no such method. */
+    /** Returns the bound method, or null if strings have no such method. */
     static Callable named(MarkedText text, String name) {
         if (UNKNOWN.contains(name)) {
             return (run, given) -> {

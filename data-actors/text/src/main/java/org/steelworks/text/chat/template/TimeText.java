@@ -5,7 +5,7 @@ import java.util.Locale;
 import org.steelworks.text.chat.template.value.MarkedText;
 import org.steelworks.text.chat.template.value.Run;
 
-/** Date and time in the forms that Python's {@code strftime} knows. */
+/** Formats the current time with Python's {@code strftime} directives. */
 final class TimeText {
     private TimeText() {}
 

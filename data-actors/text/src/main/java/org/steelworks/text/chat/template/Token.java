@@ -1,10 +1,10 @@
 package org.steelworks.text.chat.template;
 
 /**
- * A word or sign of a template, or the text between its tags.
+ * A lexical token of a template.
  *
- * @param text for {@link Kind#STRING} what the quoted text stands for
- * @param line from 1
+ * @param text the token's text, which is unescaped for a {@link Kind#STRING}
+ * @param line the one-based line number
  */
 record Token(Kind kind, String text, int line) {
     enum Kind {
@@ -18,7 +18,7 @@ record Token(Kind kind, String text, int line) {
         INTEGER,
         DECIMAL,
         SIGN,
-        /** Behind the last one. */
+        /** The end of the template. */
         END
     }
 

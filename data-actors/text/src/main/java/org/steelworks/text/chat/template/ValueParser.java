@@ -8,7 +8,7 @@ import org.steelworks.text.chat.template.Token.Kind;
 import org.steelworks.text.chat.template.value.MarkedText;
 import org.steelworks.text.chat.template.value.Tuple;
 
-/** Reads texts, numbers, names, and what stands in brackets. */
+/** Parses primary expressions: literals, variables, lists, dicts and parenthesized expressions. */
 final class ValueParser {
     private final Cursor at;
     private final ExpressionParser expressions;
@@ -19,7 +19,7 @@ final class ValueParser {
         this.expressions = expressions;
     }
 
-    /** Whether any name so far is that of the function that says what time it is. */
+    /** Whether {@code strftime_now} has been referenced so far. */
     boolean asksForTime() {
         return asksForTime;
     }
@@ -52,7 +52,7 @@ final class ValueParser {
         return scope -> value;
     }
 
-    /** Texts behind one another are one. */
+    /** Parses adjacent string literals and concatenates them. */
     private Expression text() {
         StringBuilder text = new StringBuilder();
         while (at.token().kind() == Kind.STRING) {

@@ -1,2 +1,2 @@
-/** Chat templates of other models, programs in Jinja, run as transformers runs them. Pure. */
+/** An interpreter for Jinja chat templates that matches transformers. Performs no I/O. */
 package org.steelworks.text.chat.template;

@@ -144,7 +144,7 @@ class JinjaTemplateTest {
         }
     }
 
-    /** A thread's stack has to hold it, whatever the template has between its brackets. */
+    /** The deepest allowed nesting must fit on the stack, whichever operators each level uses. */
     @Test
     void shouldRunWhatJustDoesNotNestTooDeeply() {
         String part = "0 or 1 and 1 == 1 + 0 ~ 1 * 1 | default(";
@@ -186,7 +186,7 @@ class JinjaTemplateTest {
         for (int i = 0; i < written.toString().length(); i++) {
             marks.append(written.hasMessage(i, i + 1) ? 'm' : '.');
         }
-        // the L is what the template put in place of another
+        // The L comes from the template's replacement string, so it is not marked as message text.
         assertThat(marks).hasToString("..mmmm....");
     }
 }

@@ -7,11 +7,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** What a call is given, by place and by name. */
+/** The positional and keyword arguments of a call. */
 public record Arguments(List<Object> placed, Map<String, Object> named) {
     public static final Arguments NONE = new Arguments(List.of(), Map.of());
 
-    /** The values for a function's parameters, {@link Undefined#ARGUMENT} for those that are not given. */
+    /** Binds the arguments to a function's parameters. Missing ones are {@link Undefined#ARGUMENT}. */
     public Object[] of(Run run, String function, String... parameters) {
         Object[] values = new Object[parameters.length];
         Arrays.fill(values, Undefined.ARGUMENT);
@@ -32,7 +32,7 @@ public record Arguments(List<Object> placed, Map<String, Object> named) {
         return values;
     }
 
-    /** Without the first ones, which say what is to be done with the others. */
+    /** Drops the leading positional arguments, such as the filter name that is passed to {@code map}. */
     public Arguments from(int first) {
         return new Arguments(new ArrayList<>(placed.subList(first, placed.size())), named);
     }

@@ -4,7 +4,7 @@ import java.math.BigInteger;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Sums, products and the like, of numbers, texts and lists. */
+/** Python's arithmetic operators for numbers, strings and lists. */
 public final class Arithmetic {
     private Arithmetic() {}
 

@@ -2,10 +2,10 @@ package org.steelworks.text.chat.template.value;
 
 import java.util.AbstractList;
 
-/** The characters of a text, each made when it is asked for: some templates go through every message so. */
+/** A lazy list of a string's code points. Some templates iterate over every character of each message. */
 final class Characters extends AbstractList<Object> {
     private final MarkedText text;
-    /** Where each begins and the last one ends; null where that is its number. */
+    /** The start offset of each code point, followed by the end offset. Null if there are no surrogate pairs. */
     private final int[] places;
 
     Characters(MarkedText text) {

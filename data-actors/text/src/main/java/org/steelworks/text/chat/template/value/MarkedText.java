@@ -3,8 +3,8 @@ package org.steelworks.text.chat.template.value;
 import java.util.List;
 
 /**
- * Text that knows of each of its characters whether a message brought it or the template. It equals every text of the same
- * characters.
+ * A string with a mark for each character that records its origin: the template or a message. Equality ignores the
+ * marks.
  */
 public final class MarkedText {
     /** The mark of the template's own text. All other marks are those of messages. */
@@ -14,7 +14,7 @@ public final class MarkedText {
     public static final char MESSAGE = 1;
 
     private final String text;
-    /** As long as the text: who brought the character at the same place. */
+    /** One mark per character of the text. */
     private final String marks;
 
     public MarkedText(String text, String marks) {
@@ -22,7 +22,7 @@ public final class MarkedText {
         this.marks = marks;
     }
 
-    /** Text of the template, or of what it may trust. */
+    /** Marks a text as trusted template text. */
     public static MarkedText of(String text) {
         return of(text, TEMPLATE);
     }
@@ -32,12 +32,12 @@ public final class MarkedText {
         return new MarkedText(text, String.valueOf(mark).repeat(text.length()));
     }
 
-    /** Text of a message. */
+    /** Marks a text as message text. */
     public static MarkedText ofMessage(String text) {
         return of(text, MESSAGE);
     }
 
-    /** Several texts behind one another. */
+    /** Concatenates texts. */
     public static MarkedText joined(List<MarkedText> pieces) {
         StringBuilder text = new StringBuilder();
         StringBuilder marks = new StringBuilder();
@@ -48,7 +48,7 @@ public final class MarkedText {
         return new MarkedText(text.toString(), marks.toString());
     }
 
-    /** Whether a message brought any of the characters from one place up to another. */
+    /** Whether any character in {@code [from, to)} comes from a message. */
     public boolean hasMessage(int from, int to) {
         for (int at = from; at < to; at++) {
             if (marks.charAt(at) != TEMPLATE) {
@@ -58,7 +58,7 @@ public final class MarkedText {
         return false;
     }
 
-    /** Behind the last character that a message brought; 0 where none did. */
+    /** The index after the last character that comes from a message, or 0 if there is none. */
     public int endOfMessages() {
         int end = marks.length();
         while (end > 0 && marks.charAt(end - 1) == TEMPLATE) {
@@ -75,7 +75,7 @@ public final class MarkedText {
         return text.length();
     }
 
-    /** A part of it. */
+    /** Returns the range {@code [from, to)} with its marks. */
     public MarkedText cut(int from, int to) {
         return new MarkedText(text.substring(from, to), marks.substring(from, to));
     }
@@ -90,12 +90,12 @@ public final class MarkedText {
         return new MarkedText(text + next.text, marks + next.marks);
     }
 
-    /** Characters as Python counts them. */
+    /** The number of code points, like Python's {@code len}. */
     public int size() {
         return text.codePointCount(0, text.length());
     }
 
-    /** Where the character with this number begins. */
+    /** The UTF-16 offset of the code point with this index. */
     public int place(int character) {
         return text.offsetByCodePoints(0, character);
     }
@@ -110,7 +110,7 @@ public final class MarkedText {
         return text.hashCode();
     }
 
-    /** The characters. */
+    /** The text without its marks. */
     @Override
     public String toString() {
         return text;

@@ -2,5 +2,5 @@ package org.steelworks.text.chat.template.value;
 
 import java.util.Map;
 
-/** Keeps what a loop finds for the time behind it. */
+/** Jinja's {@code namespace()} object, which lets values set in a loop outlive the loop. */
 public record Namespace(Map<Object, Object> fields) {}

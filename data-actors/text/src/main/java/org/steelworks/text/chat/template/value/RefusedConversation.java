@@ -1,6 +1,6 @@
 package org.steelworks.text.chat.template.value;
 
-/** A chat template does not take a conversation, such as one in which two users speak in a row; the message says why. */
+/** Thrown if a chat template rejects a conversation, for example because it has two consecutive user turns. */
 public final class RefusedConversation extends IllegalArgumentException {
     public RefusedConversation(String why) {
         super(why);

@@ -2,13 +2,13 @@ package org.steelworks.text.chat.template.value;
 
 import java.time.LocalDateTime;
 
-/** One run of a template: what it may still spend, what time it is, and where it stands. */
+/** The state of one rendering: the remaining step budget, the current time, the call depth and the current line. */
 public final class Run {
-    /** Enough for the templates of all models that were tried, hundreds of times. */
+    /** The base step budget. It is hundreds of times what any tested model's template needs. */
     private static final long STEPS = 10_000_000;
 
     private static final long STEPS_PER_CHARACTER = 100;
-    /** Nesting of calls times nesting of the template, which is what a thread's stack has to hold. */
+    /** The limit on macro call depth times template nesting depth, which bounds stack use. */
     private static final int DEPTH = 240;
 
     private final LocalDateTime now;
@@ -18,8 +18,8 @@ public final class Run {
     private int line = 1;
 
     /**
-     * @param nesting how deeply the template's own parts lie in one another
-     * @param given length of the texts that it gets
+     * @param nesting the template's maximum nesting depth
+     * @param given the total length of the input strings
      */
     public Run(LocalDateTime now, int nesting, long given) {
         this.now = now;
@@ -31,7 +31,7 @@ public final class Run {
         return now;
     }
 
-    /** Pays for work or memory: a step is a character, a value or a statement. */
+    /** Charges work or memory to the budget. One step is one character, value or statement. */
     public void spend(long steps) {
         left -= steps;
         if (steps < 0 || left < 0) {
@@ -55,7 +55,7 @@ public final class Run {
         calls--;
     }
 
-    /** What the template does with this conversation is an error for transformers, too. */
+    /** Creates the exception for a runtime error that transformers would also raise. */
     public RefusedConversation failure(String why) {
         return new RefusedConversation(
                 "the model's chat template cannot write this conversation: in line " + line + " " + why);

@@ -1,6 +1,6 @@
 package org.steelworks.text.chat.template.value;
 
-/** Puts a text together and has its length paid for, so that none outgrows the memory. */
+/** Builds a {@link MarkedText}. Each character is charged to the step budget, which bounds memory use. */
 public final class TextBuilder {
     private final Run run;
     private final StringBuilder text = new StringBuilder();
@@ -18,7 +18,7 @@ public final class TextBuilder {
         return add(MarkedText.of(ofTemplate));
     }
 
-    /** Characters that stand for one of another text, and are marked as it is. */
+    /** Appends the replacement for one character of another text, with that character's mark. */
     public TextBuilder add(String replacement, MarkedText replaced, int at) {
         return add(replacement, replaced.marks().substring(at, at + 1).repeat(replacement.length()));
     }

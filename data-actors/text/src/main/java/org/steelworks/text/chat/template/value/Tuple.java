@@ -4,7 +4,7 @@ import java.util.AbstractList;
 import java.util.Arrays;
 import java.util.List;
 
-/** A list that Python writes in round brackets. */
+/** A Python tuple. */
 public final class Tuple extends AbstractList<Object> {
     private final List<?> values;
 

@@ -1,9 +1,9 @@
 package org.steelworks.text.chat.template.value;
 
 /**
- * The value of what is not there. It can be written, as nothing, and asked whether it is there; all else fails.
+ * Jinja's undefined value. It renders as an empty string and can be tested, but most other operations on it fail.
  *
- * @param why a sentence for the failure
+ * @param why the error message for those operations
  */
 public record Undefined(String why) {
     public static final Undefined ARGUMENT = new Undefined("an argument is missing");

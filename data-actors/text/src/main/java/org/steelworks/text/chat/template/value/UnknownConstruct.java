@@ -1,6 +1,9 @@
 package org.steelworks.text.chat.template.value;
 
-/** A template has something that is not known here; the message is a clause that names it and its line. */
+/**
+ * Thrown if a template has invalid or unsupported syntax. The message is a clause that names the construct and its
+ * line.
+ */
 public final class UnknownConstruct extends IllegalArgumentException {
     public UnknownConstruct(int line, String what) {
         super("line " + line + " has " + what);

@@ -7,8 +7,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * What templates compute with: {@link MarkedText}, {@link Long}, {@link Double}, {@link Boolean}, lists, maps, null,
- * {@link Callable}, {@link Namespace} and {@link Undefined}. As in Python.
+ * Conversions for template values, with Python's semantics. A value is a {@link MarkedText}, {@link Long},
+ * {@link Double}, {@link Boolean}, list, map, null, {@link Callable}, {@link Namespace} or {@link Undefined}.
  */
 public final class Values {
     private Values() {}
@@ -32,7 +32,7 @@ public final class Values {
         return value != null && !(value instanceof Undefined);
     }
 
-    /** What a loop over a value goes through; null where it cannot be gone through. */
+    /** The elements that iterating over a value yields, or null if it is not iterable. */
     static List<?> elements(Run run, Object value) {
         if (value instanceof List<?> list) {
             return list;
@@ -66,7 +66,7 @@ public final class Values {
         throw wrong(run, value, "a text");
     }
 
-    /** A whole number that counts something. */
+    /** Converts an integer or boolean to an int, clamped to the int range. */
     public static int count(Run run, Object value) {
         if (value instanceof Boolean truth) {
             return truth ? 1 : 0;
@@ -84,7 +84,7 @@ public final class Values {
                         : type(value) + " stands where " + awaited + " is needed");
     }
 
-    /** The kind of a value, for messages. */
+    /** The type name of a value, for error messages. */
     public static String type(Object value) {
         if (value == null) {
             return "None";
@@ -101,7 +101,7 @@ public final class Values {
         return value instanceof Map<?, ?> ? "a map" : value instanceof Undefined ? "nothing" : "a function";
     }
 
-    /** Values of Java as those of templates. */
+    /** Converts a Java value to a template value, recursively. */
     public static Object of(Object given) {
         if (given instanceof String text) {
             return MarkedText.of(text);
@@ -122,7 +122,7 @@ public final class Values {
         return given;
     }
 
-    /** Characters of all texts in a value. */
+    /** The total length of the strings in a value, not counting map keys. */
     public static long characters(Object value) {
         if (value instanceof List<?> list) {
             return list.stream().mapToLong(Values::characters).sum();

@@ -8,16 +8,16 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 
-/** Values as Python writes them. */
+/** Formats values like Python's {@code str} and {@code repr}. */
 public final class Written {
-    /** Lists within lists; deeper ones are a template's mistake. */
+    /** The nesting limit for lists and maps. Deeper values indicate a bug in the template. */
     public static final int NESTING = 100;
 
     private static final int LAST_WITHOUT_EXPONENT = 16;
 
     private Written() {}
 
-    /** As in an output, where a text is itself. */
+    /** Formats a value like {@code str}: a top-level string is not quoted. */
     public static MarkedText text(Run run, Object value) {
         if (value instanceof MarkedText text) {
             return text;
@@ -116,7 +116,7 @@ public final class Written {
         };
     }
 
-    /** The fewest digits that mean this number. */
+    /** Formats a double with the fewest digits that round-trip, as Python does. */
     public static String number(double value) {
         if (Double.isNaN(value) || Double.isInfinite(value)) {
             return Double.isNaN(value) ? "nan" : value > 0 ? "inf" : "-inf";
