@@ -12,7 +12,7 @@ import picocli.CommandLine.Help.Column;
 import picocli.CommandLine.Help.Column.Overflow;
 import picocli.CommandLine.Help.TextTable;
 
-/** The list of commands in the help text, by what they are for. */
+/** Renders the command list of the help text, grouped by purpose. */
 final class CommandGroups {
     private static final Map<String, List<String>> GROUPS = groups();
     private static final String OTHERS = "Others";

@@ -17,7 +17,7 @@ import picocli.CommandLine.Model.PositionalParamSpec;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code steel generate-man}: the help texts of all commands as manual pages. */
+/** {@code steel generate-man}: writes the help text of every command as a manual page. */
 @Command(
         name = "generate-man",
         description = "Write manual pages of all commands.",
@@ -47,7 +47,7 @@ final class ManualPages implements Callable<Integer> {
         }
     }
 
-    /** One page in the macros of man(7). */
+    /** Renders one page with the man(7) macros. */
     static String page(CommandLine command) {
         CommandSpec described = command.getCommandSpec();
         StringBuilder page = new StringBuilder();
@@ -124,7 +124,7 @@ final class ManualPages implements Callable<Integer> {
         return text.strip();
     }
 
-    /** A point or an apostrophe at a line's beginning would be a request. */
+    /** Escapes text for roff, which treats a line that starts with a period or an apostrophe as a command. */
     static String escaped(String text) {
         return text.replace("\\", "\\e").replace("-", "\\-").replaceAll("(?m)^([.'])", "\\\\&$1");
     }

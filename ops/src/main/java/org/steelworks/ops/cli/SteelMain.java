@@ -56,7 +56,7 @@ public final class SteelMain implements Runnable, Invocation {
             description = "Do not print progress.")
     private boolean quiet;
 
-    /** A cleaning that begins to start while the options are read; null where none is needed. */
+    /** The preprocessing runtime, which starts in the background during option parsing. Null if not started early. */
     private final LocalPrepare cleaning;
 
     private SteelMain(Streams streams, LocalPrepare cleaning) {
@@ -64,7 +64,6 @@ public final class SteelMain implements Runnable, Invocation {
         this.cleaning = cleaning;
     }
 
-    /** The command line as users call it. */
     public static void main(String[] arguments) {
         String refusal = ProcessLimits.refusal();
         if (!refusal.isEmpty()) {
@@ -72,7 +71,7 @@ public final class SteelMain implements Runnable, Invocation {
             System.exit(CommandFailure.FAILED);
         }
         boolean debug = Arrays.asList(arguments).contains("--debug");
-        // before the first logger is made
+        // must be set before the first logger is created
         System.setProperty("steel.log.frames", debug ? "full" : "0");
         System.setProperty("steel.log.throwables", Boolean.toString(debug));
         LocalPrepare cleaning = Subcommands.cleans(arguments) ? LocalPrepare.start() : null;
@@ -101,7 +100,7 @@ public final class SteelMain implements Runnable, Invocation {
         return exitCode;
     }
 
-    /** picocli hands exceptions to its handlers, errors such as a full memory to its caller. */
+    /** Runs the command and reports errors such as OutOfMemoryError, which picocli does not pass to its handlers. */
     private static int runToEnd(CommandLine line, String... arguments) {
         try {
             return line.execute(arguments);

@@ -125,8 +125,8 @@ final class Subcommands {
     }
 
     /**
-     * Adds the one subcommand that the arguments name: to build all of them takes longer than a short command itself. Where
-     * they name none, as for help, or one that is not known, all are added.
+     * Adds only the subcommand that the arguments name, because building all of them takes longer than running a short
+     * command. Adds all subcommands if the name is missing or unknown, or if the command describes the others.
      */
     static void addTo(CommandLine line, String... arguments) {
         String first = name(arguments);
@@ -138,7 +138,7 @@ final class Subcommands {
         }
     }
 
-    /** Whether the arguments ask for text to be cleaned or converted in this process. */
+    /** Whether the command preprocesses or converts text in this process. */
     static boolean cleans(String... arguments) {
         Class<?> named = CLASSES.get(name(arguments));
         List<String> given = List.of(arguments);

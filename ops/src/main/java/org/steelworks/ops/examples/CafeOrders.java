@@ -12,8 +12,8 @@ import java.util.Locale;
 import java.util.Set;
 
 /**
- * Free-text orders at a café with their JSON form, for SFT, and orders in which the customer changes their mind, for GRPO. No
- * order occurs twice. A function of the seed.
+ * Generates free-text café orders with their JSON form for SFT, and orders in which the customer changes their mind for
+ * GRPO. No order occurs twice. The output depends only on the seed.
  */
 public final class CafeOrders {
     private static final int ORDERS = 4000;
@@ -48,7 +48,7 @@ public final class CafeOrders {
     private static final List<String> TO_GO = List.of("to go", "to take away", "for the road", "as takeout");
     private static final List<String> STAYING = List.of("for here", "to drink here", "to stay", "at our table");
 
-    /** The drinks, where they are consumed, and the name. */
+    /** Format arguments: the drinks, where they are consumed, and the customer's name. */
     private static final List<String> SENTENCES = List.of(
             "Hi, this is %3$s. Could I get %1$s %2$s?",
             "%1$s %2$s, please. The name is %3$s.",

@@ -12,8 +12,8 @@ import java.util.Set;
 import java.util.function.BiConsumer;
 
 /**
- * Questions about the corpus's world with which the quickstart's model learns to answer in a chat: examples, pairs of a right and a
- * wrong answer, and prompts with the letter that is right. What is held out is asked nowhere else. A function of the seed.
+ * Generates the quickstart's chat data from questions about the synthetic world: SFT examples, preference pairs, and
+ * prompts with the correct letter. Held-out questions appear in no other file. The output depends only on the seed.
  */
 public final class ChatExamples {
     private static final int EXAMPLES = 3000;
@@ -31,7 +31,7 @@ public final class ChatExamples {
         this.random = new CounterRandom(seed, "chat");
     }
 
-    /** Writes the files into {@code folder}, which exists; files of the same names are replaced. */
+    /** Writes the files into an existing folder, replacing files of the same names. */
     public static void write(Path folder, long seed) throws IOException {
         ChatExamples examples = new ChatExamples(folder, seed);
         examples.write("held-out", HELD_OUT, examples::example);

@@ -11,7 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.zip.GZIPOutputStream;
 
-/** Writes the files of the corpus and remembers which; compression follows the file name. */
+/** Writes the corpus files and records their paths. The file extension selects the compression. */
 final class CorpusFolder {
     private final Path root;
     private final List<Path> files = new ArrayList<>();
@@ -29,7 +29,7 @@ final class CorpusFolder {
         return records;
     }
 
-    /** One record a line. */
+    /** Writes one record per line. */
     void raw(String name, List<byte[]> lines) throws IOException {
         try (OutputStream out = open(name)) {
             for (byte[] line : lines) {

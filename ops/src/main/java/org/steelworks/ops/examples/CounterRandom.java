@@ -5,9 +5,9 @@ import java.util.Collections;
 import java.util.List;
 
 /**
- * Counter-based random numbers: draw {@code n} of a stream is a pure function of (seed, stream name, n), the SplitMix64
- * finalizer over a Weyl sequence. Streams with other names are independent, so adding draws to one part of the corpus
- * leaves the other parts as they were. Not safe for several threads.
+ * A counter-based random number generator: the SplitMix64 finalizer over a Weyl sequence. Draw {@code n} is a pure
+ * function of (seed, stream name, n). Streams are independent, so adding draws to one part of the corpus does not
+ * change the others. Not thread-safe.
  */
 final class CounterRandom {
     private static final long GOLDEN_GAMMA = 0x9E3779B97F4A7C15L;

@@ -2,14 +2,14 @@ package org.steelworks.ops.examples;
 
 import java.nio.charset.StandardCharsets;
 
-/** The blemishes of crawled text, put on clean texts with stated probabilities so that cleaning has something to do. */
+/** Adds the typical noise of crawled text to clean documents, so that preprocessing has something to remove. */
 final class Dirt {
     private static final String SIMPLIFIED = "苹颜鸟类东国见属于词语选项题颗红黄绿蓝医师园马车飞机轮长桥岭湾银风红岩铁鱼虾钢琴书桌这个们来说时会对从";
     private static final String TRADITIONAL = "蘋顏鳥類東國見屬於詞語選項題顆紅黃綠藍醫師園馬車飛機輪長橋嶺灣銀風紅巖鐵魚蝦鋼琴書桌這個們來說時會對從";
 
     private Dirt() {}
 
-    /** {@code text} with at most one blemish; about one text in six gets one. */
+    /** Returns {@code text} with at most one defect. About one document in six gets one. */
     static String maybe(String text, CounterRandom random) {
         int draw = random.below(100);
         if (draw < 3) {
@@ -36,7 +36,7 @@ final class Dirt {
         return text;
     }
 
-    /** A record that no reader accepts, as bytes without the line end; what is wrong depends on {@code kind}. */
+    /** Returns a malformed record, without a line terminator. {@code kind} selects the defect. */
     static byte[] brokenRecord(int kind) {
         return switch (kind % 5) {
             case 0 -> "{\"text\": \"这一行在中途被截断了，没有引号也没有括号".getBytes(StandardCharsets.UTF_8);
@@ -57,7 +57,7 @@ final class Dirt {
         };
     }
 
-    /** The same story once more with a sentence that a copying site adds. */
+    /** Returns the document with a repost notice appended. */
     static String nearDuplicate(String text, CounterRandom random) {
         return text + "\n以上内容由第" + random.below(100) + "号网站转载，版权归原来的作者所有。";
     }

@@ -3,9 +3,9 @@ package org.steelworks.ops.examples;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Entries of an encyclopaedia in both languages, one or more editions per thing and country of the world. */
+/** Generates Chinese and English encyclopaedia entries for the things and countries of the synthetic world. */
 record Encyclopaedia(World world) {
-    /** One entry as the raw format has it. */
+    /** One entry in the raw input format. */
     record Entry(String title, String summary, List<Section> sections, List<String> tags) {}
 
     record Section(String title, String content) {}
@@ -64,7 +64,7 @@ record Encyclopaedia(World world) {
         return new Entry("同类", lines.toString(), List.of(), List.of());
     }
 
-    /** The category of one thing per line, with the verb that answers in conversations use too. */
+    /** An entry that states one thing's category per line, with the same verb as the answers in conversations. */
     Entry glossary(CounterRandom random) {
         StringBuilder lines = new StringBuilder();
         for (World.Category category : random.pickSome(world.categories(), 12)) {

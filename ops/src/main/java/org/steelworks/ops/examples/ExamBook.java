@@ -6,8 +6,9 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Makes the exam and the exercises that teach it. An exercise asks about the same facts in the same words as the exam but
- * never offers the same set of options for the same question: a model has to have learned the fact, not the item.
+ * Generates a multiple-choice benchmark and the training exercises for it. Exercises use the benchmark's facts and
+ * wording, but never the same options for the same question. A model therefore has to learn the fact and cannot
+ * memorize the item.
  */
 final class ExamBook {
     /** Questions per subject in {@code test}: a multiple of four, so that the letters are balanced. */
@@ -15,7 +16,7 @@ final class ExamBook {
 
     static final int DEV_PER_SUBJECT = 5;
 
-    /** Of a hundred items, how many have a wrong option of a kind that other items ask for. */
+    /** The percentage of items with a hard distractor: a wrong option from a category that other items ask about. */
     private static final int HARD_PERCENT = 20;
 
     private static final List<String> CATEGORY_QUESTIONS = List.of(
@@ -31,7 +32,7 @@ final class ExamBook {
         this.world = world;
     }
 
-    /** The exam items of one subject with balanced letters; later exercises avoid them. */
+    /** Generates one subject's benchmark items, with balanced answer letters. Later exercises exclude these items. */
     List<ExamItem> exam(World.Subject subject, int count, CounterRandom random) {
         List<Integer> letters = new ArrayList<>();
         for (int i = 0; i < count; i++) {
@@ -48,7 +49,7 @@ final class ExamBook {
         return items;
     }
 
-    /** An exercise that is not in the exam. */
+    /** Generates an exercise that is not in the benchmark. */
     ExamItem exercise(CounterRandom random) {
         while (true) {
             ExamItem item = question(random.pick(world.subjects()), random.below(4), random);
@@ -107,7 +108,10 @@ final class ExamBook {
                 subject, question, names.stream().map(World.Name::zh).toList(), letter, explanation);
     }
 
-    /** {@code right} among three everyday things that no question asks for, or two of them and {@code tempting}. */
+    /**
+     * Returns {@code right} and three distractors. These are everyday things that no question asks about, but one may
+     * be replaced by {@code tempting}.
+     */
     private List<World.Name> options(World.Name right, World.Name tempting, int letter, CounterRandom random) {
         List<World.Category> everyday =
                 world.categories().stream().filter(c -> c.subject().isEmpty()).toList();

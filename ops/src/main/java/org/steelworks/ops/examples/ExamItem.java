@@ -19,7 +19,7 @@ record ExamItem(World.Subject subject, String question, List<String> options, in
         return String.valueOf((char) ('A' + index));
     }
 
-    /** The prompt of the logit-based CMMLU evaluation without examples; the next token is the answer's letter. */
+    /** The zero-shot prompt of the logit-based CMMLU evaluation. The next token is the answer's letter. */
     String prompt() {
         StringBuilder out = new StringBuilder("以下是关于")
                 .append(subject.zh())
@@ -28,12 +28,12 @@ record ExamItem(World.Subject subject, String question, List<String> options, in
         return appendOptions(out).append("\n答案是：").toString();
     }
 
-    /** The question as one asks it in a chat. */
+    /** The question and its options as a user message. */
     String chatPrompt() {
         return appendOptions(new StringBuilder(question)).toString();
     }
 
-    /** An answer in a chat that takes the option of that number. */
+    /** An assistant message that chooses the option with the given index. */
     String chatAnswer(int option) {
         return "%s，答案是%s。".formatted(options.get(option), letter(option));
     }
@@ -46,7 +46,7 @@ record ExamItem(World.Subject subject, String question, List<String> options, in
         return appendOptions(out).append("\nAnswer: ").toString();
     }
 
-    /** Equal for items that offer the same options for the same answer, whatever their order and the wording. */
+    /** A deduplication key. Items with the same answer and options share it, regardless of option order and wording. */
     String identity() {
         return options.get(answer) + options.stream().sorted().toList();
     }

@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.steelworks.core.hub.HubName;
 
-/** A folder in which a newcomer tries fine-tuning: examples, a recipe for each way to learn from them, and one for all of them in a row. */
+/** Writes a starter folder for fine-tuning: example data, a recipe for each method, and a pipeline that chains them. */
 public final class ExampleFolder {
     private static final List<String> RECIPES = List.of("sft.yaml", "dpo.yaml", "grpo.yaml", "pipeline.yaml");
 
@@ -20,11 +20,11 @@ public final class ExampleFolder {
     private ExampleFolder() {}
 
     /**
-     * Writes it.
+     * Writes the folder for a local model.
      *
-     * @param model that the first recipe begins with
-     * @return the recipes
-     * @throws FileAlreadyExistsException where one of them is there, maybe changed
+     * @param model the initial model of the first recipe
+     * @return the recipe files
+     * @throws FileAlreadyExistsException if a recipe exists, since the user may have edited it
      */
     public static List<Path> write(Path dir, Path model) throws IOException {
         Path start = dir.toAbsolutePath()
@@ -33,7 +33,7 @@ public final class ExampleFolder {
         return written(dir, start.toString());
     }
 
-    /** The same for a model on a hub. */
+    /** Writes the folder for a hub model. */
     public static List<Path> write(Path dir, HubName model) throws IOException {
         return written(dir, model.toString());
     }
@@ -41,7 +41,7 @@ public final class ExampleFolder {
     /**
      * Writes the café orders of the fine-tuning guide and their reward program, and returns the files.
      *
-     * @throws FileAlreadyExistsException where one of them exists
+     * @throws FileAlreadyExistsException if one of them exists
      */
     public static List<Path> writeOrders(Path dir) throws IOException {
         List<Path> files = Stream.of("orders.csv", "corrections.jsonl", "corrections-test.jsonl", REWARD)

@@ -4,7 +4,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 
-/** Plain texts about the world: walks, journeys, sums in words, dialogues and small programs with an explanation. */
+/**
+ * Generates documents about the synthetic world: walks, journeys, sums in words, dialogues and small explained
+ * programs.
+ */
 record Passages(World world) {
     /** One question of a dialogue and its answer. */
     record Turn(String question, String answer) {}
@@ -118,12 +121,14 @@ record Passages(World world) {
         return turns;
     }
 
-    /** What people ask first of a model of this world. */
+    /** Asks for a thing's category. This is the first question that users try on the quickstart model. */
     static String kindQuestion(World.Thing thing) {
         return "请问%s属于哪一类？".formatted(thing.name().zh());
     }
 
-    /** Questions are typed with one mark, another one or none: an answer should not depend on it. */
+    /**
+     * Randomly keeps, replaces or drops the final punctuation mark, so that the model's answer does not depend on it.
+     */
     private static String typed(String question, CounterRandom random) {
         String words = question.substring(0, question.length() - 1);
         int draw = random.below(10);

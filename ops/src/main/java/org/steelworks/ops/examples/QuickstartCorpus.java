@@ -12,14 +12,15 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The bundled bilingual corpus: a small closed world told as encyclopaedia entries, conversations, stories, exercises, sums
- * and programs, in raw formats and with the blemishes of real data, and an exam about the same facts.
+ * Generates the quickstart's bilingual corpus and a benchmark on the same facts. The corpus describes a small synthetic
+ * world in encyclopaedia entries, conversations, stories, exercises, sums and programs. It uses the raw input formats
+ * and has the noise of real data.
  *
- * <p>The bytes are a function of the seed alone. A training run of a few hundred steps is meant to learn the world, and the
- * exam shows that it did. Exercises and exam share facts and wording and never the set of options of one question.
+ * <p>The output depends only on the seed. A few hundred training steps should teach a model the facts, which the
+ * benchmark then tests. Exercises and benchmark share facts and wording, but never a question's set of options.
  *
- * <p><b>What an evaluator must do.</b> The exam is in CMMLU's layout and under names of CMMLU subjects, with questions of its
- * own. A prompt ends in {@code 答案是：}, and the next token is one of the single tokens A, B, C, D.
+ * <p>The benchmark has CMMLU's layout and subject names, but its own questions. A prompt ends in {@code 答案是：}, and the
+ * next token is A, B, C or D.
  */
 public final class QuickstartCorpus {
     /** Seed of the corpus that the bundled tokenizer was trained on. */
@@ -50,12 +51,12 @@ public final class QuickstartCorpus {
     }
 
     /**
-     * What was written.
+     * The generated files.
      *
-     * @param raw folder of the raw files; its sub-folders are the input sets, each of one raw format
-     * @param exam folder with {@code dev} and {@code test}
+     * @param raw the folder of raw files, with one subfolder per dataset, each in a single raw format
+     * @param exam the benchmark folder, with {@code dev} and {@code test}
      * @param files every file written, in a fixed order
-     * @param records lines in the raw files, broken ones included
+     * @param records the number of lines in the raw files, including malformed ones
      */
     public record Written(Path raw, Path exam, List<Path> files, long records) {}
 
@@ -78,13 +79,13 @@ public final class QuickstartCorpus {
     }
 
     /**
-     * A question that the conversations answer.
+     * A question that the training conversations answer.
      *
-     * @param fact what a right answer says
+     * @param fact the text that a correct answer contains
      */
     public record Question(String text, String fact) {}
 
-    /** Questions about the kinds of different things, such as {@code 请问苹果属于哪一类？}. */
+    /** Returns questions about the categories of distinct things, such as {@code 请问苹果属于哪一类？}. */
     public static List<Question> questions(int count, long seed) {
         CounterRandom random = new CounterRandom(seed, "questions");
         List<Question> all = new ArrayList<>();

@@ -9,7 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.steelworks.core.io.Resources;
 
-/** The closed world that the quickstart corpus speaks of, read from the resource {@code quickstart/world.json}. */
+/** The facts of the quickstart's synthetic world, read from the resource {@code quickstart/world.json}. */
 record World(List<Subject> subjects, List<Category> categories, List<Country> countries, List<Name> people) {
     private static final String RESOURCE = "/quickstart/world.json";
 
@@ -21,7 +21,7 @@ record World(List<Subject> subjects, List<Category> categories, List<Country> co
         }
     }
 
-    /** An exam subject; {@code key} is its file name, {@code zh} the name in the exam prompt. */
+    /** A benchmark subject. {@code key} is its file name, and {@code zh} is its name in the prompt. */
     record Subject(String key, String zh, String en) {}
 
     /** One thing of a category. */

@@ -1,2 +1,2 @@
-/** The bundled corpus of the quickstart and its exam, made from a seed. */
+/** Generates the quickstart's corpus and benchmark from a seed. */
 package org.steelworks.ops.examples;

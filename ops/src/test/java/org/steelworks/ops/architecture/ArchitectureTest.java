@@ -30,7 +30,7 @@ import org.steelworks.core.recipe.ModelConfigReader;
 /** The rules of the architecture that a compiler does not check. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class ArchitectureTest {
-    /** Packages that only compute: what they need of the world arrives as an argument. */
+    /** Packages without side effects. They receive all external state as arguments. */
     private static final String[] PURE = {
         "org.steelworks.core.spec..",
         "org.steelworks.core.id..",
@@ -86,7 +86,7 @@ class ArchitectureTest {
             "java.util.concurrent.ExecutorService",
             "java.util.concurrent.Executors");
 
-    /** Names that say nothing of what a class is for. */
+    /** Class name suffixes that do not describe a purpose. */
     private static final List<String> EMPTY_NAMES =
             List.of("Util", "Utils", "Helper", "Helpers", "Manager", "Processor", "Impl", "Common");
 
@@ -182,7 +182,7 @@ class ArchitectureTest {
                 .dependOnClassesThat(resideInAPackage("org.steelworks..")
                         .and(not(resideInAnyPackage(PURE)))
                         .and(not(resideInAnyPackage("org.steelworks.core.digest..", "org.steelworks.core.protocol..")))
-                        // reads a text that it is given, unlike its neighbours
+                        // Unlike the rest of its package, it only parses a string argument.
                         .and(not(type(ModelConfigReader.class)))
                         .and(not(type(WireMessage.class)))));
     }

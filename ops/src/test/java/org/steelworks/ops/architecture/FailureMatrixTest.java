@@ -13,7 +13,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Every numbered fault has its row in docs/internals/faults.md, and a test that bears its number. */
+/** Checks that every numbered fault has a row in docs/internals/faults.md, and a test annotated with its number. */
 class FailureMatrixTest {
     private static final List<Integer> ALL =
             IntStream.rangeClosed(1, 71).boxed().toList();

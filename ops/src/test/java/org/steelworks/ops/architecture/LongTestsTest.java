@@ -11,7 +11,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** What the ordinary run leaves out is run by {@code steel test --long}: no test is run by neither. */
+/** Checks that {@code steel test --long} runs every test that the default run excludes. */
 class LongTestsTest {
     private static final Path HOME = Path.of("..");
     private static final Pattern LONG =

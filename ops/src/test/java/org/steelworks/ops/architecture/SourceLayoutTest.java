@@ -14,7 +14,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Packages stay small, and every package says what it is for. */
+/** Checks that packages stay small, and that each has a description. */
 class SourceLayoutTest {
     private static final int MAX_FILES = 45;
 

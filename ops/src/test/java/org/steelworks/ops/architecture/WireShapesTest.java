@@ -27,7 +27,10 @@ import org.steelworks.ops.platform.health.StatusMessage;
 import org.steelworks.ops.transfer.copy.CopyProtocol;
 import org.steelworks.ops.transfer.standby.StandbyProtocol;
 
-/** All that nodes of a cluster say to each other is as it was when the protocol's number was last looked at. */
+/**
+ * Compares the schemas of all messages between nodes with a golden file, so that any change prompts a review of the
+ * protocol number.
+ */
 class WireShapesTest {
     private static final Path KEPT = Path.of("src/test/resources/org/steelworks/ops/architecture/wire-shapes.txt");
     private static final Path FRAMES = Path.of("../cluster-core/src/main/sbe/steel-frames.xml");
@@ -54,7 +57,9 @@ class WireShapesTest {
                 .isEqualTo(Files.readAllLines(KEPT));
     }
 
-    /** Messages that have no ids, and what is in them, by name. */
+    /**
+     * Returns the Jackson-serialized messages, which have no Kryo id, and the types that they contain, sorted by name.
+     */
     private static List<Class<?>> jackson() {
         Deque<Class<?>> open = new ArrayDeque<>();
         for (JavaClass type : new ClassFileImporter()

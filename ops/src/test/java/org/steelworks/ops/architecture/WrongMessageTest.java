@@ -38,8 +38,8 @@ import org.steelworks.ops.node.process.WorkerControl;
 import org.steelworks.ops.transfer.copy.CopyProtocol;
 
 /**
- * A message between nodes with any fault in it gives a message or an exception, which Pekko logs, and goes
- * on. An error would end the node.
+ * Checks that deserializing a corrupt message returns a message or throws an exception. Pekko logs an exception and
+ * continues, whereas an {@link Error} would terminate the node.
  */
 @ExtendWith(SeedExtension.class)
 @Faults({65, 66})

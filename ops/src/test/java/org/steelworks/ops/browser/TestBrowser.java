@@ -12,7 +12,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 
-/** The Chromium of the machine, without a window. */
+/** The system's Chromium in headless mode. */
 public final class TestBrowser implements AutoCloseable {
     private final Playwright playwright =
             Playwright.create(new Playwright.CreateOptions().setEnv(Map.of("PLAYWRIGHT_SKIP_BROWSER_DOWNLOAD", "1")));
@@ -22,12 +22,12 @@ public final class TestBrowser implements AutoCloseable {
                     .setExecutablePath(Path.of("/usr/bin/chromium"))
                     .setArgs(List.of("--no-sandbox", "--disable-dev-shm-usage", "--disable-gpu")));
 
-    /** Somebody who has never been here, with an empty page. */
+    /** Opens a blank page in a new browser session. */
     public Visit visit(String language, int width, int height) {
         return new Visit(context(language, width, height));
     }
 
-    /** The same, with the rules for accessibility at hand: {@link Visit#seriousFaults}. */
+    /** Opens a new session with the axe accessibility checker loaded, for {@link Visit#seriousFaults}. */
     public Visit audit(String language, int width, int height) {
         BrowserContext context = context(language, width, height);
         try (InputStream script = TestBrowser.class.getResourceAsStream("/axe.min.js")) {

@@ -8,7 +8,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 
-/** One visitor's page, what it asked for and what the browser complained about. */
+/** A browser session with one page. Records its requests, and its console errors and warnings. */
 public final class Visit {
     private final BrowserContext context;
     private final Page page;
@@ -35,25 +35,24 @@ public final class Visit {
         return page;
     }
 
-    /** With a network or without. */
     public void setOffline(boolean offline) {
         context.setOffline(offline);
     }
 
-    /** Forgets complaints that a test provoked: those with one of these texts, or all without any. */
+    /** Discards expected console errors that contain one of the texts. Without arguments, discards all. */
     public void forgive(String... texts) {
         complaints.removeIf(
                 complaint -> texts.length == 0 || List.of(texts).stream().anyMatch(complaint::contains));
     }
 
-    /** Faults of accessibility that keep people out. */
+    /** Returns the serious and critical accessibility violations. */
     public List<?> seriousFaults() {
         return (List<?>) page.evaluate("async () => (await axe.run()).violations"
                 + ".filter(fault => ['serious', 'critical'].includes(fault.impact))"
                 + ".map(fault => fault.id + ': ' + fault.nodes[0].html)");
     }
 
-    /** Closes the page, which has asked nobody but this server, and of which the browser complained about nothing. */
+    /** Closes the session, and asserts that all requests went to this server and that no console errors remain. */
     public void closeQuietly(String server) {
         context.close();
         assertThat(requests).isNotEmpty().allSatisfy(url -> assertThat(url).startsWith(server));

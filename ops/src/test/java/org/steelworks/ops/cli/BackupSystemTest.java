@@ -23,7 +23,7 @@ import org.steelworks.core.job.JobState;
 import org.steelworks.core.job.JobView;
 import org.steelworks.ops.node.wiring.LocalNode;
 
-/** A node's folder is saved, lost, and put back: its jobs are those from before. */
+/** Backs up, deletes and restores a node's folder, and checks that its jobs survive. */
 @Timeout(300)
 class BackupSystemTest {
     private static final int STEPS = 12;

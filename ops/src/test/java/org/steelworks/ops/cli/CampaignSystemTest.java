@@ -22,9 +22,12 @@ import org.steelworks.ops.lab.drill.Recoveries;
 import org.steelworks.ops.lab.drill.StepClock;
 
 /**
- * Random faults on machines of a lab, that with the jobs among them: the run ends with the bits of one that nothing happened to.
- * The long form, {@code -Dsteel.campaign.faults=N}, goes on until so many were done, on three machines that can all have the jobs
- * and two worker machines, which are also lost in bursts. The database is lost, too.
+ * Injects random faults into the machines of a lab, including the scheduler's. The run must be bit-identical to a
+ * fault-free run.
+ *
+ * <p>The long form, {@code -Dsteel.campaign.faults=N}, continues until N faults have been injected. It uses three
+ * machines that can host the scheduler and two worker machines. It adds bursts of machine failures and database
+ * outages.
  */
 @Timeout(7200)
 @Faults({15, 68})
@@ -34,9 +37,9 @@ class CampaignSystemTest {
     private static final int MACHINES = LONG ? 5 : 2;
     private static final int WORKERS = LONG ? 4 : 2;
     private static final double MEAN_SECONDS = LONG ? 1.8 : 6;
-    /** Workers that train when each part of the long form begins. */
+    /** The worker count at the start of each part of the long form. */
     private static final List<Integer> PARTS = List.of(1, 4, 2, 3);
-    // a machine that is gone is noticed sooner than on real ones, where a full processor may look like one
+    // detects a lost machine sooner than in production, where a saturated CPU can look like a failure
     private static final String[] SOON = {"-Dsteel.cluster.heartbeat-pause=4s", "-Dsteel.cluster.stable-after=2s"};
 
     @TempDir
@@ -73,7 +76,7 @@ class CampaignSystemTest {
         }
     }
 
-    /** All workers of all machines at once, so that each machine needs a copy of a checkpoint. */
+    /** Kills all workers at once, so that every machine needs a copy of a checkpoint. */
     private static void loseAllState(LabRun commands, Campaign campaign, StepClock steps) throws IOException {
         await("a checkpoint").atMost(LabRun.DEADLINE).until(() -> {
             steps.look(campaign.now());
@@ -111,7 +114,10 @@ class CampaignSystemTest {
                 .toList();
     }
 
-    /** Faults that find their machine away are passed over: each part is planned for its share of what is still missing. */
+    /**
+     * Runs the campaign in parts. A fault is skipped if its machine is already down, so each part is sized for its
+     * share of the faults that remain to be injected.
+     */
     private static List<Observed> inParts(Campaign campaign, StepClock steps, Campaign.Scale scale, long seed)
             throws Exception {
         SplittableRandom seeds = new SplittableRandom(seed);

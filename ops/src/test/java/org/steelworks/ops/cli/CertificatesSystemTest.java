@@ -21,7 +21,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Machines enrol, train, and one is revoked; the data key is rotated, and the run ends with the bits of an undisturbed one.
+ * Enrols machines, then revokes one and rotates the data key during training. The run must be bit-identical to a
+ * fault-free run.
  *
  * <p>The short forms are {@code RegistryTest} and {@code RevokedNodeTest}.
  */
@@ -108,7 +109,7 @@ class CertificatesSystemTest {
         assertThat(log(name)).contains(cause);
     }
 
-    /** Waits for further steps with so many workers. */
+    /** Waits until the run has made more steps with the given number of workers. */
     private void awaitTraining(TrainedRun run, int workers) throws IOException {
         long from = run.steps();
         until(workers + " workers train", () -> {

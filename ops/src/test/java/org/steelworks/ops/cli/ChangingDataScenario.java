@@ -14,9 +14,12 @@ import java.util.function.Predicate;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs whose data change, in real processes that are killed, and what shows that no sample was lost or doubled. */
+/**
+ * Base class for tests that change a run's data and kill its processes. Its assertions show that no sample was lost or
+ * repeated.
+ */
 abstract class ChangingDataScenario {
-    /** Of a run that comes to its end: enough to be killed before, on a fast machine too. */
+    /** The length of a finite run. It leaves time to kill the run, even on a fast machine. */
     static final int STEPS = 200;
 
     private static final ObjectMapper JSON = new ObjectMapper();
@@ -24,10 +27,10 @@ abstract class ChangingDataScenario {
     @TempDir
     Path dir;
 
-    /** Of the cluster, once it is up. */
+    /** The cluster's URL, set once the cluster is up. */
     String url;
 
-    /** The same data behind the same steps from the beginning: nothing has to be added or interrupted any more. */
+    /** Compares the run with an uninterrupted run that has the same data schedule from the start. */
     void assertSameAsUndisturbed(Path recipe, Path run) throws IOException {
         Path calm = Files.createDirectories(dir.resolve("calm"));
         Files.copy(run.resolve("data.json"), calm.resolve("data.json"));
@@ -35,13 +38,13 @@ abstract class ChangingDataScenario {
         new TrainedRun(run).assertSameAs(TrainedRun.calm(recipe, calm, steps), steps);
     }
 
-    /** All steps are computed again with the data that the run had behind each. */
+    /** Recomputes every step with the data that the run had at that step. */
     static void assertVerified(Path run) {
         CliRun verified = CliRun.of("ledger", "verify", run);
         assertThat(verified.exitCode()).as(verified.err()).isZero();
     }
 
-    /** The recipe with its samples in an order of their own, and checkpoints often. */
+    /** Edits the recipe to shuffle the samples and save frequent checkpoints. */
     static Path permuted(Path recipe) throws IOException {
         String permuted = Files.readString(recipe)
                 .replace("order: sequential", "order: permuted")
@@ -49,7 +52,7 @@ abstract class ChangingDataScenario {
         return Files.writeString(recipe, permuted);
     }
 
-    /** Last step that change number {@code change} of the data leaves as it was, or -1 while there is none. */
+    /** Returns the last step before data change number {@code change} applies, or -1 if it is not recorded yet. */
     static long place(Path run, int change) {
         try {
             return JSON.readTree(run.resolve("data.json").toFile())
@@ -97,7 +100,7 @@ abstract class ChangingDataScenario {
         Awaitility.await().atMost(Duration.ofMinutes(2)).until(() -> job(id), reached);
     }
 
-    /** Stops a job some steps after that change of its data has come in. */
+    /** Stops a job at least 30 steps after the given data change applies. */
     void stopAfter(String id, Path run, int change) {
         await(id, job -> place(run, change) >= 0 && job.path("step").asLong() >= place(run, change) + 30);
         assertThat(steel("stop", id).exitCode()).isZero();

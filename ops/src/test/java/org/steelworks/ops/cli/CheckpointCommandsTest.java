@@ -202,7 +202,7 @@ class CheckpointCommandsTest {
         }
     }
 
-    /** As the contract says, straight from the model's file. */
+    /** Computes the specified checkpoint hash directly from the model file. */
     private static String expected(long step, boolean weightsAlone) throws IOException {
         MessageDigest digest = sha256();
         try (ModelImport model = ModelImport.open(TinyModel.golden("raw_raw"))) {

@@ -78,13 +78,13 @@ class CheckpointCurveSystemTest {
                 folder.resolve("out"));
     }
 
-    /** The steps that event files have a score for. */
+    /** Returns the steps that have a score in the event files. */
     private static List<Integer> tensorBoard(Path events) throws IOException {
         List<Integer> steps = new ArrayList<>();
         try (Stream<Path> files = Files.list(events)) {
             for (Path file : files.toList()) {
                 String text = new String(Files.readAllBytes(file), StandardCharsets.ISO_8859_1);
-                // a summary is field 5 of an event and follows field 2, the step; its tag is named in it
+                // in an event, the step (field 2) precedes the summary (field 5), which contains the tag
                 int tag = text.indexOf("eval/ppl");
                 assertThat(tag).isPositive();
                 steps.add((int) text.charAt(text.lastIndexOf('\u0010', tag) + 1));

@@ -16,14 +16,14 @@ import org.steelworks.ops.node.wiring.ClassArchiveWarmup;
 import org.steelworks.ops.platform.machine.WorkerJvm;
 
 /**
- * Has the processes of system tests start from an archive of classes, as the launcher's do. The JVM archives classes of jars alone, so
- * while such a test runs the class path for other processes has jars in place of folders.
+ * Starts the child processes of system tests from a class data sharing archive, as the launcher does. The JVM only
+ * archives classes from jars, so jars replace the folders on the children's class path during such a test.
  */
 public final class ClassArchive implements TestExecutionListener {
     private static final String CLASS_PATH = "java.class.path";
     private static final String OWN = System.getProperty(CLASS_PATH);
 
-    /** Made once in a process, for its first system test. */
+    /** The archive, created once per JVM for the first system test. */
     private static final class Made {
         private static final Made ONCE = new Made();
 

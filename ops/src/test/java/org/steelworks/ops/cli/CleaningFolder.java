@@ -11,15 +11,15 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 
-/** The output folder of a cleaning, while it goes on and behind it. */
+/** Inspects the output folder of a running or finished preprocessing job. */
 record CleaningFolder(Path out) {
-    /** How many units are in place; none once the result is published. */
+    /** Returns the number of completed units, or 0 once the result is published. */
     long unitsDone() {
         try (Stream<Path> all = Files.walk(out)) {
             return all.filter(path -> path.getFileName().toString().endsWith(".documents.jsonl"))
                     .count();
         } catch (IOException | UncheckedIOException e) {
-            // files come and go while they are listed
+            // the job may move or delete files during the walk
             return 0;
         }
     }
@@ -28,7 +28,7 @@ record CleaningFolder(Path out) {
         return Files.exists(out.resolve("report.json"));
     }
 
-    /** SHA-256 of every file of the result by its name; the report, which has times, and the lock left out. */
+    /** Returns the SHA-256 of each output file by name. Skips the lock file and the report, which contains timings. */
     Map<String, String> digests() throws IOException {
         Map<String, String> digests = new TreeMap<>();
         try (Stream<Path> files = Files.list(out)) {

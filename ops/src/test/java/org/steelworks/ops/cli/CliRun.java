@@ -7,7 +7,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import org.steelworks.ops.cli.console.Streams;
 
-/** What one command line did in this process. */
+/** The exit code and output of a {@code steel} command that ran in this process. */
 public record CliRun(int exitCode, String out, String err) {
 
     public static CliRun of(Object... arguments) {

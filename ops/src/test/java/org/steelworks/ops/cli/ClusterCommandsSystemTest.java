@@ -27,7 +27,7 @@ import org.steelworks.ops.cli.console.CommandFailure;
 import org.steelworks.ops.cli.console.Streams;
 import org.steelworks.ops.node.wiring.LocalNode;
 
-/** A job's life as a user of the command line sees it, on a node with one worker process. */
+/** Tests the job lifecycle through the command line, on a node with one worker process. */
 @Timeout(value = 300, unit = TimeUnit.SECONDS)
 class ClusterCommandsSystemTest {
     private static final int STEPS = 600;
@@ -158,7 +158,7 @@ class ClusterCommandsSystemTest {
         assertTrue(steel("jobs").out().contains(id));
     }
 
-    /** What operators watch is fed by a run of one worker. */
+    /** Checks that a single-worker run populates the metrics that operators monitor. */
     private void assertMeters() throws Exception {
         HttpRequest request = HttpRequest.newBuilder(URI.create(url + "/metrics"))
                 .header(
@@ -178,7 +178,7 @@ class ClusterCommandsSystemTest {
         }
     }
 
-    /** What was printed is the log, byte for byte. */
+    /** Checks that {@code logs -f} printed exactly the log file. */
     private void assertFollowed(CompletableFuture<Ended> following, String id) throws Exception {
         Ended ended = following.get(DEADLINE_S, TimeUnit.SECONDS);
         assertEquals(0, ended.exitCode(), ended.err());

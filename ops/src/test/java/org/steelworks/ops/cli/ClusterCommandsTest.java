@@ -41,7 +41,7 @@ import org.steelworks.ops.node.status.StatusBoard;
 import org.steelworks.ops.node.status.WorkerView;
 import org.steelworks.ops.remote.hub.HubSettings;
 
-/** Commands that talk to a cluster whose runs are played. */
+/** Tests the cluster commands against a server with fake runs. */
 @Timeout(120)
 class ClusterCommandsTest {
     @TempDir
@@ -98,7 +98,7 @@ class ClusterCommandsTest {
             CliRun read = steelBehind(hangs, "jobs");
             assertThat(read.exitCode()).as(read.err()).isZero();
 
-            // with two connections in its queue the kernel ignores further ones, as a machine without power does
+            // with two connections in the backlog, the kernel ignores new ones, like a powered-off machine
             try (Socket second = new Socket(hangs.getInetAddress(), hangs.getLocalPort())) {
                 CliRun changed = steelBehind(hangs, "token", "create", "--role", "viewer", "--name", "ada");
                 assertThat(changed.exitCode()).as(changed.err()).isZero();

@@ -100,7 +100,7 @@ class ContinueSystemTest {
         assertThat(train.exitCode()).as(train.err()).isZero();
     }
 
-    /** Digest of the weights of the newest checkpoint. */
+    /** Returns the state hash of the newest checkpoint. */
     private static String weights(Path run) {
         CliRun hash = CliRun.of("checkpoint", "hash", run);
         assertThat(hash.exitCode()).as(hash.err()).isZero();

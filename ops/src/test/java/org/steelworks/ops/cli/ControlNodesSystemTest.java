@@ -23,7 +23,7 @@ import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.core.job.PostgresServer;
 import org.steelworks.core.testkit.Faults;
 
-/** Three control nodes with one database: a run outlives the one that coordinates it. */
+/** Runs three control nodes with one database. A run must survive the loss of the node that coordinates it. */
 @Faults(25)
 class ControlNodesSystemTest {
     private static final Duration DEADLINE = Duration.ofMinutes(2);
@@ -35,7 +35,7 @@ class ControlNodesSystemTest {
     private final Map<String, Process> nodes = new LinkedHashMap<>();
     private final Map<String, Integer> ports = new LinkedHashMap<>();
     private PostgresServer database;
-    /** Whether each node sees a disk of its own under the path of the jobs, as on a machine of its own. */
+    /** Whether each node has a private folder mounted at the jobs path, to simulate separate machines. */
     private boolean ownDisks;
 
     @BeforeEach
@@ -59,7 +59,7 @@ class ControlNodesSystemTest {
 
     private void start(String name, int workers) throws IOException {
         int port = FreePort.find();
-        // a death is noticed sooner than on real machines, where a full processor may look like one
+        // detects a dead node sooner than in production, where a saturated CPU can look like a failure
         List<String> flags = List.of(
                 "-XX:+UseSerialGC",
                 "-XX:TieredStopAtLevel=1",
@@ -74,7 +74,7 @@ class ControlNodesSystemTest {
         if (ownDisks) {
             onItsOwnDisk(node, Files.createDirectories(disk(name)));
         }
-        // it makes its token the user's
+        // the node saves its token in the user's configuration, so redirect that folder
         node.environment().put("XDG_CONFIG_HOME", dir.resolve("config").toString());
         nodes.put(
                 name,
@@ -83,7 +83,7 @@ class ControlNodesSystemTest {
                         .start());
     }
 
-    /** What lies under the path of the jobs on a machine of its own. */
+    /** Returns the folder that the given node sees at the jobs path. */
     private Path disk(String name) {
         return dir.resolve("disk-" + name);
     }
@@ -97,7 +97,7 @@ class ControlNodesSystemTest {
         node.command(command);
     }
 
-    /** A command at one of the control nodes. */
+    /** Runs a command against the given control node. */
     private CliRun ask(String node, Object... arguments) {
         List<Object> all = new ArrayList<>(List.of(arguments));
         all.addAll(List.of("--cluster", "http://127.0.0.1:" + ports.get(node)));
@@ -105,7 +105,10 @@ class ControlNodesSystemTest {
         return CliRun.of(all.toArray());
     }
 
-    /** The node that has the run's files open all the time; others open theirs to copy what is new. */
+    /**
+     * Returns the coordinating node, which keeps the run's lock file open. Other nodes open it only briefly, to copy
+     * new data.
+     */
     private String coordinating() {
         Map<String, Integer> seen = new HashMap<>();
         await("somebody coordinates the run")
@@ -147,7 +150,10 @@ class ControlNodesSystemTest {
         return answer[0].out().strip();
     }
 
-    /** As a submitter, at a node that does not lead: the leader and its successor both need copies of the uploads. */
+    /**
+     * Submits with a submitter token through a follower, so that the leader and its successor both need copies of the
+     * uploads.
+     */
     private String uploadedAndSubmitted(Path recipe) throws IOException {
         await("all control nodes are up").atMost(DEADLINE).until(() -> {
             CliRun status = ask("node-3", "status", "--json");
@@ -169,7 +175,7 @@ class ControlNodesSystemTest {
         return answer[0].out().strip();
     }
 
-    /** Some steps with so many. */
+    /** Waits until a step has run with the given number of workers. */
     private static void awaitWorkers(TrainedRun run, int workers) {
         await(workers + " workers train").atMost(DEADLINE).until(() -> {
             Path metrics = run.dir().resolve("metrics.jsonl");
@@ -177,7 +183,7 @@ class ControlNodesSystemTest {
         });
     }
 
-    /** Three control nodes, one of them with a worker, and a machine with another. */
+    /** Starts three control nodes (one with a worker) and a node with a second worker. Returns the recipe. */
     private Path start(Path jobs, String... more) throws IOException {
         List<Object> init = new ArrayList<>(List.of(
                 "cert",
@@ -217,7 +223,7 @@ class ControlNodesSystemTest {
         return recipe;
     }
 
-    /** With one folder of runs for all. The ordinary run has the harder case, a disk for each. */
+    /** All nodes share one jobs folder. The default suite covers the harder case of separate disks. */
     @Test
     @Tag("long")
     void shouldGoOnWithARunWhoseControlNodeIsKilled() throws Exception {

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A model of 8 B parameters on the stand-in for a card of 24 GiB, which only counts. */
+/** Runs an 8B-parameter model on the stand-in for a 24 GiB GPU, which tracks memory but computes nothing. */
 @Tag("cuda")
 class CudaBudgetSystemTest {
     /** Only ends a test whose command hangs. */

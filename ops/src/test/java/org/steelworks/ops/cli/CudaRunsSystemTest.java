@@ -30,7 +30,7 @@ class CudaRunsSystemTest {
     private static final Duration DEADLINE = Duration.ofMinutes(5);
 
     private static final int STEPS = 12;
-    /** Another order of sums changes a value by about 1e-7, and each update passes that on. */
+    /** A different summation order changes a value by about 1e-7, and each update propagates the difference. */
     private static final double FP32_TOLERANCE = 1e-5;
     /** The two devices round to bf16 at different places, by up to 0.4 % each time. */
     private static final double BF16_TOLERANCE = 0.015;
@@ -83,7 +83,10 @@ class CudaRunsSystemTest {
         compare(kind, rank, precision, "fp32", kill);
     }
 
-    /** With {@code kill}, a third run loses one of its two workers, and must end with the bits of the undisturbed one. */
+    /**
+     * Compares a GPU run with a CPU run. With {@code kill}, a third run loses one of its two workers and must be
+     * bit-identical to the fault-free GPU run.
+     */
     private static void compare(String kind, int rank, String precision, String sums, boolean kill) throws IOException {
         Path recipe = recipe(kind, rank, precision, sums);
         Job cpu = submit(recipe, "cpu", 1);
@@ -184,7 +187,7 @@ class CudaRunsSystemTest {
         return new Job(id.strip(), new TrainedRun(dir));
     }
 
-    /** The workers take turns. The run needs both, so it waits until the node has restarted the killed one. */
+    /** Kills one of the two workers, alternating between calls. The run needs both, so it waits for the restart. */
     private static void killAWorker(Job job) throws IOException {
         JsonNode workers = JSON.readTree(atNode("status", "--json")).required("workers");
         ProcessHandle worker = ProcessHandle.of(

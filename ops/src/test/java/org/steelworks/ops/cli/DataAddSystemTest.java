@@ -12,13 +12,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * Data that are added to a run while it goes on, and while it is stopped, with real processes that are killed: it ends with
- * the bits of a run that had the same data behind the same steps and that nothing befell.
+ * Adds data to running and stopped runs, and kills their processes. Each run must be bit-identical to a fault-free run
+ * with the same data schedule.
  */
 @Timeout(300)
 class DataAddSystemTest extends ChangingDataScenario {
 
-    /** In the ordinary run {@link DataMixSystemTest} and {@link FeedNodesSystemTest} add data to a job that trains. */
+    /** In the default suite, {@link DataMixSystemTest} and {@link FeedNodesSystemTest} add data to a running job. */
     @Test
     @Tag("long")
     void aJobTakesDataInWhileItRunsAndItsNodeIsKilled() throws Exception {

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** {@code prepare}, {@code convert} and {@code pack} on small invented files. */
+/** Tests {@code prepare}, {@code convert} and {@code pack} on small synthetic files. */
 class DataCommandsTest {
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final String DOCUMENTS = "{\"text\":\"天地玄黄，宇宙洪荒。日月盈昃，辰宿列张。\"}\n"
@@ -346,7 +346,7 @@ class DataCommandsTest {
         assertThat(auto.exitCode()).as(auto.err()).isZero();
         List<String> texts = texts(folder.resolve("named").resolve(set + ".jsonl"));
         assertThat(texts).singleElement().asString().endsWith(ending);
-        // An instruction becomes a conversation like any other where nobody names its set.
+        // Without a named format, an instruction is rendered as an ordinary conversation.
         String last = ending.substring(ending.lastIndexOf('\n') + 1);
         assertThat(texts(folder.resolve("auto/documents.jsonl")))
                 .singleElement()

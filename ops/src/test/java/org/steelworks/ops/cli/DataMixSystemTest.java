@@ -12,9 +12,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * A run whose shard sets get other weights while it goes on, while data are added, and while it is stopped, with real
- * processes that are killed: it ends with the bits of a run that had the same weights behind the same steps and that
- * nothing befell.
+ * Changes the mixture weights of running and stopped runs, adds data, and kills their processes. Each run must be
+ * bit-identical to a fault-free run with the same weight schedule.
  */
 @Timeout(300)
 class DataMixSystemTest extends ChangingDataScenario {
@@ -67,7 +66,7 @@ class DataMixSystemTest extends ChangingDataScenario {
         assertSameAsUndisturbed(recipe, run);
     }
 
-    /** In the ordinary run {@link DataAddSystemTest} changes the data of a run that was killed. */
+    /** In the default suite, {@link DataAddSystemTest} changes the data of a killed run. */
     @Test
     @Tag("long")
     void aRunThatWasKilledIsMixedAnewWhenItIsResumed() throws Exception {

@@ -24,9 +24,9 @@ import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.ops.examples.QuickstartCorpus;
 
 /**
- * Jobs of kind {@code prepare} on clusters of processes: whatever number of data nodes share the units, and whichever
- * process is killed or paused, the files are those of {@code steel prepare} in one process. {@code
- * -Dsteel.nodes.faults=20} for a longer one.
+ * Runs {@code prepare} jobs on multi-process clusters. The output must match a single-process {@code steel prepare} for
+ * any number of data nodes, whichever process is killed or paused. Use {@code -Dsteel.nodes.faults=20} for a longer
+ * test.
  */
 @Timeout(1200)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
@@ -66,11 +66,14 @@ class DataNodesSystemTest {
         assertThat(whole).containsKeys("stories.jsonl", "exercises.jsonl", "trace.jsonl", "report.html");
     }
 
-    /** Cuts two sets into many small files, each of them a unit; a compressed one stays whole. Returns how many there are. */
+    /**
+     * Splits two datasets into small files of one unit each, and copies one compressed file whole. Returns the file
+     * count.
+     */
     private static int write(Path to, Path corpus) throws IOException {
         int files = 1;
         for (String name : List.of("stories/stories-0.jsonl", "exercises/book-0.jsonl")) {
-            // bytes as they are: some lines are no UTF-8
+            // ISO-8859-1 preserves the bytes; some lines are not valid UTF-8
             List<String> lines = Files.readAllLines(corpus.resolve(name), StandardCharsets.ISO_8859_1);
             Files.createDirectories(to.resolve(name).getParent());
             int most = Math.min(lines.size(), LINES * FILES_A_SET);
@@ -90,7 +93,7 @@ class DataNodesSystemTest {
         return new CleaningFolder(folder.resolve(out));
     }
 
-    /** All of a report but the times, and where its folder is. */
+    /** Reads a report without its timings and output path. */
     private JsonNode report(String out) throws IOException {
         JsonNode report =
                 JSON.readTree(folder.resolve(out).resolve("report.json").toFile());
@@ -121,7 +124,7 @@ class DataNodesSystemTest {
         assertThat(job.path("steps").asLong()).isEqualTo(units);
     }
 
-    /** The ordinary run has three nodes that are killed. */
+    /** The default suite covers three nodes in the test that kills processes. */
     @Test
     @Tag("long")
     void shouldGiveTheFilesOfOneProcessOnThreeNodes() throws Exception {
@@ -133,7 +136,7 @@ class DataNodesSystemTest {
             assertEnded(cluster, id, out);
             String log = cluster.steel("logs", id).out();
             assertThat(log.lines().filter(line -> line.contains("node_joined"))).hasSizeGreaterThanOrEqualTo(3);
-            // how many of them have work is only told every few seconds
+            // the number of busy nodes is only reported every few seconds
             assertThat(log).contains("planned", "data node", "ended");
             assertThat(events(cluster, id)).startsWith("started", "planned").endsWith("ended");
             assertThat(events(cluster, id)).containsOnlyOnce("started").contains("node_joined");
@@ -141,7 +144,7 @@ class DataNodesSystemTest {
         }
     }
 
-    /** The types of what {@code events.jsonl} has of a job. */
+    /** Returns the event types in a job's {@code events.jsonl}. */
     private static List<String> events(NodeProcesses cluster, String id) throws IOException {
         Path dir = Path.of(cluster.json("job", id, "--json").path("dir").asText());
         List<String> types = new ArrayList<>();

@@ -22,7 +22,7 @@ class DataShowCommandTest {
     @TempDir
     private Path folder;
 
-    /** A token is a byte here, but for "he" and what begins and ends messages. */
+    /** The test tokenizer has one token per byte, except for "he" and the message delimiters. */
     @Test
     void shouldShowWhatIsLearntAndHowLongTheExamplesAre() throws IOException {
         recipe(
@@ -39,7 +39,7 @@ class DataShowCommandTest {
                 .contains("1 left out: longer than data.sequence_length");
     }
 
-    /** In the tokenizer of these tests a character is its byte; 260 and 261 begin and end a message. */
+    /** In the test tokenizer, a character's id is its byte value. Ids 260 and 261 start and end a message. */
     @Test
     void shouldGiveIdsAndLabels() throws IOException {
         recipe("dpo", "{\"prompt\": \"a\", \"chosen\": \"b\", \"rejected\": \"c\"}");

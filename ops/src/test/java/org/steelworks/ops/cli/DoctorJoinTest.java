@@ -16,7 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** {@code steel doctor --join}, with nobody beyond loopback asked. */
+/** Tests {@code steel doctor --join}, connecting only to loopback. */
 @Timeout(120)
 class DoctorJoinTest {
     @TempDir

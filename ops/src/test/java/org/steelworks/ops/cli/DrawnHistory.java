@@ -27,7 +27,7 @@ import org.steelworks.ops.node.wiring.TrainJob;
 import org.steelworks.ops.run.files.RunFolder;
 import org.steelworks.ops.run.files.RunRecipes;
 
-/** A short history of a tiny run, drawn from a seed and played with the commands that a user has. */
+/** Applies a short, seeded random sequence of user actions (continue, fork, move, delete) to a tiny run. */
 final class DrawnHistory {
     private enum Event {
         CONTINUE,
@@ -43,7 +43,7 @@ final class DrawnHistory {
     private static final List<String> KINDS = List.of("pretrain", "sft", "dpo", "grpo");
     private static final int EVENTS = 5;
 
-    /** Starting a node costs most of a history's time. This many events may do so. */
+    /** The maximum number of events that may start a node. Node start-up dominates the test's time. */
     private static final int STARTS = 2;
 
     private final SplittableRandom random;
@@ -59,7 +59,7 @@ final class DrawnHistory {
     private int names;
     private int starts;
 
-    /** The threads of each step, from step 1. */
+    /** The thread count of each step, from step 1. */
     private final List<Integer> threads = new ArrayList<>();
 
     /** An unchanged fork repeats the run from this step on. */
@@ -79,7 +79,7 @@ final class DrawnHistory {
         this.run = nextFolder();
     }
 
-    /** Plays the history and checks its result. */
+    /** Runs the sequence and checks the result. */
     void play() throws IOException {
         steps = random.nextInt(3, 6);
         Path recipe = writeRecipe();
@@ -171,7 +171,10 @@ final class DrawnHistory {
         return form.replace("X", word).replace("'", "\"");
     }
 
-    /** Submits the run to a node, and stops it after a step. A run that wins this race is resumed with nothing left to do. */
+    /**
+     * Submits the run to a node, and stops it after a step. If the run finishes first, the later resume has nothing to
+     * do.
+     */
     private void stopEarly(Path recipe) throws IOException {
         steps += 4;
         String length = "train.steps=" + steps;

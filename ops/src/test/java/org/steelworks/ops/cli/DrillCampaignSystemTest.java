@@ -26,7 +26,7 @@ class DrillCampaignSystemTest {
     @TempDir
     private Path dir;
 
-    /** A home whose launcher starts the classes under test, and builds nothing. */
+    /** Creates a home folder whose launcher starts the classes under test without building. */
     private Path home() throws IOException {
         String command = SteelProcess.builder(SMALL, List.of()).command().stream()
                 .map(word -> "'" + word.replace("'", "'\\''") + "'")
@@ -72,7 +72,7 @@ class DrillCampaignSystemTest {
         for (JsonNode part : report.path("time_seconds")) {
             parts += part.asDouble();
         }
-        // each of the four is rounded to a millisecond
+        // each of the four values is rounded to a millisecond
         assertThat(parts).isCloseTo(report.path("seconds").asDouble(), within(0.002));
         assertThat(report.path("effective_time").asDouble()).isStrictlyBetween(0.0, 1.0);
         assertThat(drill.resolve("campaign.html")).content().contains("a run without faults");

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.core.testkit.Faults;
 import org.steelworks.ops.lab.drill.DrillRun;
 
-/** Faults on purpose, at a cluster of two workers. */
+/** Injects faults into a two-worker cluster with {@code steel drill}. */
 @Timeout(300)
 class DrillCommandSystemTest {
     @TempDir
@@ -74,7 +74,7 @@ class DrillCommandSystemTest {
                     .contains("promised: the other workers continue")
                     .containsPattern("observed: step \\d+");
 
-            // longer than its media driver waits for a client, as when a laptop sleeps or a virtual machine is moved
+            // longer than the media driver's client timeout, as when a laptop sleeps or a virtual machine migrates
             CliRun paused = steel("drill", "hang", "node-1", "--yes", "node-1", "--for", "12s");
             assertThat(paused.out()).as(paused.err()).containsPattern("observed: step \\d+");
             long awake = trained.steps();
@@ -93,7 +93,7 @@ class DrillCommandSystemTest {
         }
     }
 
-    /** The run's last checkpoint. */
+    /** Stops the run and returns its last checkpoint. */
     private Path stop(Path run) throws IOException {
         String job = steel("jobs", "--json").out().replaceAll("(?s).*\"(pretrain-\\d+)\".*", "$1");
         assertThat(steel("stop", job).exitCode()).isZero();

@@ -25,7 +25,7 @@ import org.steelworks.ops.run.finetune.TuningRun;
 import org.steelworks.ops.run.history.ForkRequest;
 import org.steelworks.ops.run.replay.RecordedRun;
 
-/** Which rows an epoch over several files has, and what the commands say about it. */
+/** Tests which rows an epoch over several files contains, and how the commands report it. */
 class EpochTest {
     private static final String FILES = "train: [{path: large.jsonl}, {path: small.jsonl}, {path: medium.jsonl}]";
     private static final String EQUAL = "train: [{path: large.jsonl, weight: 1}, {path: small.jsonl}]";
@@ -136,7 +136,7 @@ class EpochTest {
         succeed("train", folder.resolve("recipe.yaml"), "--dir", run, "--workers", 1, "--set", "train.global_batch=17");
         succeed("continue", run, "--steps", "+3", "--workers", 1, "--rate-zero");
         Files.delete(run.resolve("examples/rows.json"));
-        // lost rows come back where they are the same
+        // lost rows are rebuilt if they come out identical
         TuningRun.prepared(
                 OnePromptTest.read(run.resolve("recipe.resolved.yaml"), List.of())
                         .training(),
@@ -174,7 +174,7 @@ class EpochTest {
                 .doesNotContain("repeated");
     }
 
-    /** A step has one sample. */
+    /** Returns the block order of an epoch. Each step has one sample. */
     private List<Long> blocks(RunSpec.Training spec, int epoch) throws IOException {
         try (RunData data = RunData.open(spec, run)) {
             long rows = spec.train().steps();

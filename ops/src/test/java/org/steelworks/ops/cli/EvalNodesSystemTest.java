@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * An evaluation that two nodes share gives the files of one process, whichever nodes are killed on the way.
+ * An evaluation on two nodes must write the same files as a single process, whichever nodes are killed.
  *
  * <p>The short form, with one node, is {@code EvalJobActorTest}.
  */
@@ -53,7 +53,7 @@ class EvalNodesSystemTest {
         return cluster.json("job", id, "--json");
     }
 
-    /** Samples as they are, and results without when and how long, by the name of their file without its time. */
+    /** Reads the output files, keyed by name without the timestamp. Removes the date and duration from results. */
     private static Map<String, String> files(Path results) throws IOException {
         Map<String, String> all = new TreeMap<>();
         try (Stream<Path> files = Files.walk(results)) {

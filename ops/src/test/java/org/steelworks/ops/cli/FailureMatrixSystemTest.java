@@ -19,8 +19,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.core.testkit.Faults;
 
 /**
- * One run in a lab with default settings suffers the {@link LabFaults} in turn, and ends with the bits of a calm one. Prints the times
- * that docs/internals/faults.md has. {@code -Dsteel.faults=12,35} chooses rows, {@code all} takes all.
+ * Injects the {@link LabFaults} one by one into a run in a lab with default settings. The run must be bit-identical to
+ * a fault-free run. Prints the timings for docs/internals/faults.md.
+ *
+ * <p>{@code -Dsteel.faults=12,35} selects rows of the fault table, and {@code all} selects every row.
  *
  * <p>The short forms are {@link CampaignSystemTest} and {@link ControlNodesSystemTest}.
  */
@@ -33,7 +35,7 @@ class FailureMatrixSystemTest {
     private Path dir;
 
     private LabRun commands;
-    /** After a row that failed the next ones would only wait for their deadlines. */
+    /** False once a row has failed. Later rows are skipped, because they would only time out. */
     private boolean whole = true;
 
     @AfterEach

@@ -21,8 +21,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A run on a control node that has no shards, fed by data nodes with copies of them, two of which are killed: it ends with
- * the bits of a run in one process that had the shards all the time.
+ * Trains on a control node without shards, fed by data nodes that hold copies. Two data nodes are killed. The run must
+ * be bit-identical to a local run with direct access to the shards.
  */
 @Timeout(600)
 class FeedNodesSystemTest {
@@ -76,7 +76,7 @@ class FeedNodesSystemTest {
             awaitEnd(cluster, id, "stopped");
             assertThat(killed).hasSize(2);
             assertThat(killed).doesNotContain(feeding(run));
-            // at the beginning and after each kill; once more wherever a node was only slow, which is taken for silence
+            // one event at the start and one per kill, plus one whenever a slow node is mistaken for a dead one
             assertThat(feeds(run))
                     .as(cluster.logs())
                     .hasSizeGreaterThanOrEqualTo(3)
@@ -134,7 +134,7 @@ class FeedNodesSystemTest {
         return losses;
     }
 
-    /** Gives each data node a copy of the folders, and takes them from where the recipe names them. */
+    /** Copies the folders to each data node, and moves the originals away from the recipe's paths. */
     private void spread(Path work, List<String> folders) throws IOException {
         for (String folder : folders) {
             for (String node : NODES) {
@@ -167,7 +167,7 @@ class FeedNodesSystemTest {
         assertThat(end.path("state").asText()).as("%s%n%s", end, cluster.logs()).isEqualTo(state);
     }
 
-    /** The same data behind the same steps, from files that are there, in one process. */
+    /** Compares the run with a local run that has the same data schedule. Returns the local run's folder. */
     private Path assertSameAsUndisturbed(Path recipe, Path run, int steps) throws IOException {
         Path calm = Files.createDirectories(dir.resolve("calm"));
         if (Files.exists(run.resolve("data.json"))) {
@@ -214,7 +214,7 @@ class FeedNodesSystemTest {
         return node;
     }
 
-    /** The node that the newest event names. */
+    /** Returns the data node named by the latest feed event. */
     private static String feeding(Path run) throws IOException {
         List<String> feeds = feeds(run);
         return feeds.get(feeds.size() - 1).replaceAll(".*training data comes from (data-\\d).*", "$1");

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.core.testkit.Faults;
 
 /**
- * A firewall lets the control link of a machine through, and not its data plane.
+ * Tests a firewall that allows a machine's control connection but blocks its data plane.
  *
  * <p>The short forms, without a lab, are {@code LinkWatchTest}, {@code PeerRouteTest} and {@code SlotTableTest}.
  */

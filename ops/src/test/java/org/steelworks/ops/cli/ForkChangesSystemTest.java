@@ -20,7 +20,10 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.steelworks.core.hub.HubName;
 import org.steelworks.core.io.Disk;
 
-/** Forks that change something, steps as models, and what is refused. All use one pretraining run of 12 steps. */
+/**
+ * Tests forks with changed settings, {@code RUN@STEP} models and invalid requests. All share one 12-step pretraining
+ * run.
+ */
 @Timeout(600)
 class ForkChangesSystemTest {
 

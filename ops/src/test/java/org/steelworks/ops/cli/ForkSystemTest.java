@@ -34,7 +34,7 @@ import org.steelworks.ops.node.process.WorkerProcesses;
 import org.steelworks.ops.node.wiring.LocalNode;
 import org.steelworks.ops.run.files.RunRecipes;
 
-/** A fork without changes is its parent, for every kind of training, any workers and any kills. */
+/** A fork without changes must reproduce its parent, for every kind of training and worker count, and despite kills. */
 @Timeout(900)
 class ForkSystemTest {
 
@@ -195,7 +195,7 @@ class ForkSystemTest {
         }
     }
 
-    /** Step 7 loses one sample and a whole micro-batch, and step 8 all of its samples. */
+    /** Step 7 skips one sample and a whole micro-batch. Step 8 skips all of its samples. */
     @Tag("long")
     @ParameterizedTest
     @CsvSource({"sft, true", "dpo, false", "grpo, true"})

@@ -6,8 +6,8 @@ import java.net.ServerSocket;
 import java.util.concurrent.ThreadLocalRandom;
 
 /**
- * Ports for nodes that are started later. They lie below those that the kernel gives to whoever asks for any port, so that no
- * connection or other node of a test takes one in between.
+ * Finds ports for nodes that start later. The ports are below the kernel's ephemeral range, so no outgoing connection
+ * or bind to port 0 can take one in the meantime.
  */
 final class FreePort {
     private static final int LOWEST = 20_000;
@@ -16,7 +16,7 @@ final class FreePort {
 
     private FreePort() {}
 
-    /** One that nobody has at the moment. */
+    /** Returns a port that is currently unused. */
     static int find() throws IOException {
         IOException last = null;
         for (int i = 0; i < TRIES; i++) {

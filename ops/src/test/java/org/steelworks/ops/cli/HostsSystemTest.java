@@ -13,10 +13,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The ssh of this machine, a server on loopback, and releases whose node is a sleeping shell. */
+/** Tests {@code steel hosts} with the system's ssh, a loopback server, and fake releases whose node only sleeps. */
 @Timeout(200)
 class HostsSystemTest {
-    /** What a release must answer; the node of a broken one ends at once. */
+    /** The launcher script of a fake release. The node of a broken release exits early. */
     private static final String PROGRAM =
             """
             #!/bin/sh
@@ -66,7 +66,7 @@ class HostsSystemTest {
         return release(version, missing, lives, "exit 2");
     }
 
-    /** @param ready the script of {@code steel hosts ready}; releases without that command end with 2 */
+    /** @param ready the script for {@code steel hosts ready}; releases without that command exit with code 2 */
     private Path release(String version, String missing, int lives, String ready) throws Exception {
         Path folder = Files.createDirectories(dir.resolve("steelworks-" + version));
         Path program = Files.writeString(folder.resolve("steel"), PROGRAM.formatted(version, missing, lives, ready));

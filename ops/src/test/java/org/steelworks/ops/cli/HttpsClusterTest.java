@@ -12,7 +12,7 @@ import org.steelworks.ops.admin.join.LocalSettings;
 import org.steelworks.ops.node.wiring.LocalNode;
 import org.steelworks.ops.node.wiring.NodeFile;
 
-/** A control node that other machines may ask, at a second address of loopback. */
+/** Tests a control node's external HTTPS endpoint, bound to a second loopback address. */
 @Timeout(180)
 class HttpsClusterTest {
     private static final String OUTSIDE = "127.0.0.2";

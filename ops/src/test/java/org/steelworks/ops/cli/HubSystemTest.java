@@ -68,7 +68,7 @@ class HubSystemTest {
         return builder.start();
     }
 
-    /** Standard output and error of a command that ends with that code. */
+    /** Runs a command, checks its exit code, and returns its combined output. */
     private String steel(int exitCode, String line) throws Exception {
         Path log = folder.resolve("log");
         Process process = launch(line, log);

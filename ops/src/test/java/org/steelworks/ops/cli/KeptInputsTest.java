@@ -27,7 +27,7 @@ import org.steelworks.ops.run.files.RunTokenizer;
 import org.steelworks.ops.run.finetune.TuningRun;
 import org.steelworks.ops.transfer.upload.UploadStore;
 
-/** What a run copies before its first step, and how it finds the copies later. */
+/** Tests that a run copies its inputs before the first step, and finds the copies later. */
 class KeptInputsTest {
     private static final String WEIGHTS = "model.safetensors";
     private static final Path ORIGINAL = TinyModel.golden("raw_raw/" + WEIGHTS);

@@ -19,8 +19,8 @@ import org.steelworks.ops.lab.drill.DrillRun;
 import org.steelworks.ops.node.process.Signals;
 
 /**
- * Rows of the failure matrix, done to three machines that each have a control node and a worker. Each begins while all of them train,
- * and undoes what the cluster cannot undo itself.
+ * The faults of the failure matrix, for three machines that each have a control node and a worker. Each method starts
+ * while all machines are training, and repairs any damage that the cluster cannot recover from by itself.
  */
 final class LabFaults {
     static final List<Integer> MACHINES = List.of(1, 2, 3);
@@ -165,8 +165,8 @@ final class LabFaults {
         run.time("job", () -> commands.steel("job", job).exitCode() == 0);
         run.time("a repeated submit", () -> commands.submitAgain().out().strip().equals(job));
         run.calmWith(2);
-        // a successor begins 7 s after the cluster gave the node up: a feed that ends with the node leaves a gap of
-        // that length
+        // a successor starts 7 s after the node is removed, so losing the feed with the node stalls training at least
+        // that long
         assertThat(run.noteLongestStep()).isLessThan(feeds ? 60 : 7);
         assertThat(run.events()).doesNotContain("has no holder");
         restart(leader);
@@ -229,7 +229,7 @@ final class LabFaults {
 
     @Faults(35)
     void machineCutOff() throws IOException {
-        // the first seed node, and for long enough that it founds a cluster of its own
+        // isolate the first seed node for long enough that it forms its own cluster
         if (lab.leader() == 1) {
             lab.node(1).destroy();
             restart(1);
@@ -348,7 +348,7 @@ final class LabFaults {
         }
     }
 
-    /** The first machine that does not coordinate. */
+    /** Returns the first machine that is not the leader. */
     private int follower() {
         return lab.leader() == 1 ? 2 : 1;
     }

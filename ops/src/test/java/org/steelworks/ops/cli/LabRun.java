@@ -12,11 +12,11 @@ import org.steelworks.ops.admin.join.JobStorage;
 import org.steelworks.ops.lab.LabCluster;
 import org.steelworks.ops.lab.drill.DrillRun;
 
-/** A lab of a test's own, and commands at its control nodes. */
+/** A test's lab cluster, with helpers that run commands against its control nodes. */
 final class LabRun implements AutoCloseable {
     static final Duration DEADLINE = Duration.ofMinutes(3);
 
-    /** Of the model. Without the JVM's second compiler a wider one spends its steps on encrypting gradients. */
+    /** The model's hidden size. Without the C2 compiler, a wider model spends its step time encrypting gradients. */
     static final int WIDTH = 32;
 
     static final List<String> SMALL = List.of("-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Xmx384m");
@@ -28,9 +28,9 @@ final class LabRun implements AutoCloseable {
     private Path submitted;
 
     /**
-     * The first machine has the jobs, and each has a worker.
+     * Creates a lab whose first machine is the control node. Each machine has one worker.
      *
-     * @param flags further ones of the nodes' JVMs
+     * @param flags additional JVM flags for the nodes
      */
     LabRun(Path dir, String... flags) throws IOException {
         this(dir, 1, 1, flags);
@@ -43,7 +43,10 @@ final class LabRun implements AutoCloseable {
         this.controls = controls;
     }
 
-    /** The first three machines can have the jobs, which are in a database; each has a disk of its own, and some workers. */
+    /**
+     * Creates a lab whose first three machines are control nodes that share a job database. Each machine has its own
+     * disk and the given number of workers.
+     */
     static LabRun shared(Path dir, int workers, String... flags) throws IOException, InterruptedException {
         LabRun run = new LabRun(dir, 3, workers, flags);
         try {
@@ -66,12 +69,12 @@ final class LabRun implements AutoCloseable {
         return lab;
     }
 
-    /** Of several control nodes. */
+    /** The shared job database, or null in a lab with one control node. */
     PostgresServer database() {
         return database;
     }
 
-    /** Through the ways that lead from this machine into the lab. */
+    /** Runs a command through the ports that are forwarded into the lab. */
     CliRun steel(Object... arguments) {
         List<Object> all = new ArrayList<>(List.of(arguments));
         List<String> addresses =
@@ -80,7 +83,7 @@ final class LabRun implements AutoCloseable {
         return CliRun.of(all.toArray());
     }
 
-    /** Starts machines; gives a recipe that each control node finds under the same path, and this machine, too. */
+    /** Starts the machines. Returns a recipe that has the same path on every control node and on the host. */
     Path machinesWithDrillRun(int machines) throws IOException {
         for (int i = 0; i < machines; i++) {
             lab.add();
@@ -88,7 +91,7 @@ final class LabRun implements AutoCloseable {
         return drillRun();
     }
 
-    /** The same recipe for machines that are already there. */
+    /** Writes the drill recipe for machines that are already running. */
     Path drillRun() throws IOException {
         for (int machine = 2; machine <= controls; machine++) {
             DrillRun.write(lab.folder(machine).resolve("drill"), WIDTH);
@@ -97,7 +100,9 @@ final class LabRun implements AutoCloseable {
         return controls == 1 ? first : DrillRun.write(lab.lab().own().resolve("drill"), WIDTH);
     }
 
-    /** Submits a recipe of the control nodes as soon as they answer; the files of its run, on each of them. */
+    /**
+     * Submits a recipe that the control nodes can read, once they respond. Returns each control node's copy of the run.
+     */
     List<TrainedRun> submitted(Path recipe) throws IOException {
         await("the first machine serves").atMost(DEADLINE).until(lab::serves);
         for (int machine = 1; machine <= controls; machine++) {
@@ -121,17 +126,19 @@ final class LabRun implements AutoCloseable {
         return runs;
     }
 
-    /** The same where one machine has the jobs. */
+    /** Like {@link #submitted}, for a lab with one control node. */
     TrainedRun submit(Path recipe) throws IOException {
         return submitted(recipe).get(0);
     }
 
-    /** With the key of the first time. */
+    /** Repeats the submission with the same idempotency key. */
     CliRun submitAgain() {
         return steel("submit", submitted, "--key", "once", "--no-upload");
     }
 
-    /** Stops the run: each of its copies has the bits of one worker that trains as many steps undisturbed. */
+    /**
+     * Stops the run, and checks that every copy is bit-identical to a fault-free single-worker run of the same length.
+     */
     void stopAndCompare(List<TrainedRun> copies, Path recipe, Path calm) throws IOException {
         for (TrainedRun copy : copies) {
             await("the run ends with a checkpoint, and is copied")

@@ -25,8 +25,8 @@ import org.steelworks.data.shard.format.ShardHeader;
 import org.steelworks.data.shard.format.TokenType;
 
 /**
- * A Llama whose embedding exceeds 2 GiB is loaded, trained, saved, exported and asked. It needs 12 GiB of memory and as much
- * disk. Its short form is {@code ModelFamiliesGoldenTest}, which cuts small embeddings in the same way.
+ * Loads, trains, saves, exports and generates from a Llama whose embedding exceeds 2 GiB. Needs 12 GiB of memory and as
+ * much disk. The short form is {@code ModelFamiliesGoldenTest}, which splits small embeddings in the same way.
  */
 @Tag("long")
 @Timeout(1800)
@@ -76,7 +76,7 @@ class LargeEmbeddingSystemTest {
                 assertThat(moved).as("row %d", row).isBetween(0.9f * RATE, 1.01f * RATE);
             }
         }
-        // With a tied head and layers of zeros, the most likely token is the one that was read.
+        // With a tied head and all-zero layers, the most likely next token is the input token.
         Path prompts = Files.writeString(folder.resolve("prompts.json"), "[[5], [300000], [524999]]");
         assertThat(steel(
                                 "generate",
@@ -93,7 +93,7 @@ class LargeEmbeddingSystemTest {
                 .contains("[5,5]", "[300000,300000]", "[524999,524999]");
     }
 
-    /** In a process of its own, which may take more memory than the tests' JVM. */
+    /** Runs a command in a separate process, which may use more memory than the test JVM. */
     private String steel(Object... arguments) throws Exception {
         Path log = folder.resolve(arguments[0] + ".log");
         Process process = SteelProcess.start(log, List.of("-Xmx1g", "-XX:MaxDirectMemorySize=16g"), List.of(arguments));

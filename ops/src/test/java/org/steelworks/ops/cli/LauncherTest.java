@@ -49,7 +49,7 @@ class LauncherTest {
     }
 
     private List<String> flags(int cores, String command) throws Exception {
-        // as nproc of coreutils does
+        // mimics coreutils' nproc, which honours OMP_NUM_THREADS
         program("bin/nproc", "echo ${OMP_NUM_THREADS:-" + cores + "}");
         ProcessBuilder builder = new ProcessBuilder("sh", dir.resolve("steel").toString(), command);
         builder.command().addAll(0, prefix);
@@ -114,7 +114,7 @@ class LauncherTest {
         assertThat(dir.resolve("lib").toFile().setWritable(false, false)).isTrue();
         environment.put("HOME", dir.resolve("home").toString());
         if (Files.isWritable(dir.resolve("lib"))) {
-            // root writes everywhere until it gives up that right
+            // root ignores file permissions unless it drops this capability
             prefix = List.of("setpriv", "--bounding-set=-dac_override");
         }
 

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.ops.jobs.eval.EvalMain;
 
 /**
- * {@code ledger verify} of a cluster's job: two processes compute its steps again.
+ * Tests {@code ledger verify} on a cluster job, whose steps two processes recompute.
  *
  * <p>The short form, on one device, is {@link LedgerCommandSystemTest}.
  */
@@ -34,7 +34,7 @@ class LedgerClusterSystemTest {
     @TempDir
     Path folder;
 
-    /** Processes of the node that verify. Java knows only the beginning of a long command line. */
+    /** Returns the verifier processes. Reads /proc because Java truncates long command lines. */
     private static Stream<ProcessHandle> verifying() {
         return ProcessHandle.current().descendants().filter(process -> {
             try {
@@ -93,7 +93,7 @@ class LedgerClusterSystemTest {
         }
     }
 
-    /** Changes a bit of a step's gradient digest; returns the digest. */
+    /** Corrupts one step's gradient digest, and returns the original digest. */
     private static String alter(Path ledger) throws IOException {
         List<String> lines = new ArrayList<>(Files.readAllLines(ledger));
         String line = lines.get(ALTERED - 1);

@@ -17,7 +17,7 @@ import org.steelworks.checkpoint.format.Manifest;
 import org.steelworks.checkpoint.format.ManifestText;
 import org.steelworks.core.generation.Fingerprint;
 
-/** {@code ledger verify}: what two workers trained is computed again by one device. */
+/** Tests {@code ledger verify}, which recomputes a two-worker run on one device. */
 @Timeout(300)
 class LedgerCommandSystemTest {
     private static final int STEPS = 30;
@@ -72,7 +72,7 @@ class LedgerCommandSystemTest {
         CliRun late = verify("--from", 12);
         assertThat(late.out()).as(late.err()).contains("steps 12 to 15 repeat the ledger, computed from step 10");
 
-        // Whoever changes the mixture in the run's own recipe gets other samples, and another recipe digest.
+        // Editing the mixture in the recorded recipe changes both the samples and the recipe digest.
         Path resolved = run.resolve("recipe.resolved.yaml");
         Files.writeString(resolved, Files.readString(resolved).replace("weight: 2.0", "weight: 3.0"));
         CliRun other = verify("--from", 12);
@@ -96,7 +96,7 @@ class LedgerCommandSystemTest {
         assertThat(CliRun.of("ledger").exitCode()).isEqualTo(2);
     }
 
-    /** One bit of step 25's gradient digest. */
+    /** Corrupts the gradient digest of step 25 and the outcome of step 30, and checks that both are reported. */
     private void differences() throws IOException {
         Path ledger = run.resolve("ledger.jsonl");
         List<String> lines = new ArrayList<>(Files.readAllLines(ledger));

@@ -23,7 +23,7 @@ import org.steelworks.core.recipe.ModelConfigReader;
 import org.steelworks.core.spec.FeedForwardSpec;
 import org.steelworks.core.spec.ModelSpec;
 
-/** A validation that takes far longer than a step and than any limit on silence, with real processes. */
+/** Tests a validation pass that takes far longer than a step or any liveness timeout, with real processes. */
 @Timeout(1800)
 class LongValidationSystemTest {
     /** Blocks of the validation set. The default takes more than ten seconds on one core. */

@@ -167,7 +167,7 @@ class LostClusterSystemTest {
             run = lab.state().resolve("jobs/pretrain-0001");
         }
 
-        /** Returns a step of so many workers that came after those that were awaited before. */
+        /** Waits for a step with the given worker count that follows the previously awaited step, and returns it. */
         long awaitWorkers(int workers) {
             long after = awaited;
             awaited = awaitLine(

@@ -20,7 +20,7 @@ import org.steelworks.ops.lab.LabCluster;
 import org.steelworks.ops.lab.LabControl;
 
 /**
- * Machines that share nothing but a network train one model, whichever of them is lost.
+ * Trains one model on machines that share only a network, and loses machines during the run.
  *
  * <p>The short forms are {@link CampaignSystemTest} and {@link DrillCommandSystemTest}.
  */
@@ -49,7 +49,7 @@ class MachinesSystemTest {
                 .until(() -> lastStep(run).path("workers").asInt() == workers);
     }
 
-    /** Its exit code is not looked at: beside other tests a promise of seconds may be missed. */
+    /** Runs a drill and ignores its exit code, because concurrent tests can make it miss its recovery deadline. */
     private static String drill(LabRun commands, String what, String machine, Object... options) {
         List<Object> all = new ArrayList<>(List.of("drill", what, machine, "--yes", machine));
         all.addAll(List.of(options));
@@ -60,7 +60,7 @@ class MachinesSystemTest {
 
     @Test
     void shouldEndWithTheBitsOfOneWorkerWhicheverMachineIsLost() throws Exception {
-        // a machine that is gone is noticed sooner than on real ones, where a full processor may look like one
+        // detects a lost machine sooner than in production, where a saturated CPU can look like a failure
         try (LabRun commands = new LabRun(
                         dir.resolve("lab"), "-Dsteel.cluster.heartbeat-pause=4s", "-Dsteel.cluster.stable-after=2s");
                 LabControl control = LabControl.serve(dir.resolve("lab"), commands.lab())) {

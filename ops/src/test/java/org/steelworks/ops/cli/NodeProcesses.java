@@ -14,7 +14,7 @@ import java.util.Map;
 import org.awaitility.Awaitility;
 import org.steelworks.core.s3.S3Cache;
 
-/** A cluster of {@code steel node} processes on loopback, ended with the test. Only processes of its own are signalled. */
+/** A test cluster of {@code steel node} processes on loopback. It signals only the processes that it started. */
 final class NodeProcesses implements AutoCloseable {
     static final String CONTROL = "control";
 
@@ -42,21 +42,21 @@ final class NodeProcesses implements AutoCloseable {
         this.httpPort = other;
     }
 
-    /** Starts a node, for the first time or again; {@link #CONTROL} is the one that the others join. */
+    /** Starts or restarts a node. The other nodes join {@link #CONTROL}. */
     void start(String name) throws IOException {
         start(name, name.equals(CONTROL) ? "control" : "data");
     }
 
     /**
-     * The same with roles and further settings of its own.
+     * Starts a node with the given roles and settings.
      *
-     * @param settings keys below {@code steel}
+     * @param settings configuration lines below the {@code steel} key
      */
     void start(String name, String roles, String... settings) throws IOException {
         start(name, roles, Map.of(), settings);
     }
 
-    /** The same with further environment variables. */
+    /** Starts a node with additional environment variables. */
     void start(String name, String roles, Map<String, String> variables, String... settings) throws IOException {
         boolean control = name.equals(CONTROL);
         Path file = folder.resolve(name + ".conf");
@@ -67,7 +67,7 @@ final class NodeProcesses implements AutoCloseable {
                         "steel {",
                         "  node { name = %s, dir = %s, host = 127.0.0.1, port = %d, roles = [%s] }"
                                 .formatted(name, name, control ? joinPort : 0, roles),
-                        // deaths are noticed sooner than on real machines, where a full processor may look like one
+                        // detects a dead node sooner than in production, where a saturated CPU can look like a failure
                         "  cluster { heartbeat-pause = 4s, stable-after = 2s, seed-nodes = [%s] }"
                                 .formatted(control ? "" : "\"127.0.0.1:" + joinPort + "\""),
                         "  http.port = " + httpPort,
@@ -95,7 +95,7 @@ final class NodeProcesses implements AutoCloseable {
         return folder.resolve(name + ".log");
     }
 
-    /** As {@code kill -9} does. */
+    /** Kills a node with SIGKILL. */
     void kill(String name) throws InterruptedException {
         processes.get(name).destroyForcibly().waitFor();
     }
@@ -118,7 +118,7 @@ final class NodeProcesses implements AutoCloseable {
         }
     }
 
-    /** A command at the cluster. */
+    /** Runs a command against the cluster. */
     CliRun steel(Object... arguments) {
         List<Object> all = new ArrayList<>(List.of(arguments));
         all.addAll(List.of("--cluster", "http://127.0.0.1:" + httpPort));
@@ -126,7 +126,7 @@ final class NodeProcesses implements AutoCloseable {
         return CliRun.of(all.toArray());
     }
 
-    /** A command's JSON, an empty object while the control node does not answer. */
+    /** Returns a command's JSON output, or an empty object if it fails or the control node is not up yet. */
     JsonNode json(Object... arguments) {
         if (!Files.exists(folder.resolve(CONTROL).resolve("token"))) {
             return JSON.createObjectNode();
@@ -162,7 +162,7 @@ final class NodeProcesses implements AutoCloseable {
                 });
     }
 
-    /** Members that are up. */
+    /** Returns the number of members with status "up". */
     long up() {
         long up = 0;
         for (JsonNode member : json("status", "--json").path("members")) {
@@ -171,7 +171,7 @@ final class NodeProcesses implements AutoCloseable {
         return up;
     }
 
-    /** Fails where a node that was not killed has ended, with what it said. */
+    /** Fails with the nodes' logs if any node has exited. */
     void requireAlive() throws IOException {
         for (Map.Entry<String, Process> entry : processes.entrySet()) {
             if (!entry.getValue().isAlive()) {
@@ -181,7 +181,7 @@ final class NodeProcesses implements AutoCloseable {
         }
     }
 
-    /** What the nodes said, for failures. */
+    /** Returns the logs of all nodes, for failure messages. */
     String logs() throws IOException {
         StringBuilder all = new StringBuilder();
         for (String name : processes.keySet()) {

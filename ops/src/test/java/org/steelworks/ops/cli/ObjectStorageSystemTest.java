@@ -30,7 +30,10 @@ import org.steelworks.ops.run.data.RunData;
 import org.steelworks.ops.run.files.FolderRecipe;
 import org.steelworks.ops.run.files.RunRecipes;
 
-/** Commands and jobs with URLs give the results that they give with local files. It is long because of the server's installation. */
+/**
+ * Commands and jobs must give the same results with S3 URLs as with local files. Tagged long because it installs the
+ * server.
+ */
 @Tag("long")
 @Timeout(1200)
 class ObjectStorageSystemTest {

@@ -40,7 +40,7 @@ public class OnePromptTest {
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final String QUESTION = "Tide?";
     private static final String HELPFUL = "You are a helpful assistant.";
-    /** Another format than ChatML, whose end token is not the tokenizer's. */
+    /** A non-ChatML template whose end token differs from the tokenizer's. */
     private static final String COLONS = "{% for m in messages %}<|im_start|>{{ m.role }}: {{ m.content }}<|endoftext|>"
             + "{% endfor %}{% if add_generation_prompt %}<|im_start|>assistant: {% endif %}";
 
@@ -253,7 +253,7 @@ public class OnePromptTest {
         return folder.resolve("export");
     }
 
-    /** What the first example has before its answer. */
+    /** Returns the text before the answer in the first training example. */
     private static String trained(Path recipe) throws IOException {
         JsonNode row = JSON.readTree(steel("data", "show", recipe, "--json"));
         List<JsonNode> ids = new ArrayList<>();

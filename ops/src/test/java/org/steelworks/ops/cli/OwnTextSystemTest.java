@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.ops.examples.QuickstartCorpus;
 
-/** What the README tells a newcomer to type for a text of their own, in order, with the recipe it ships. */
+/** Runs the documented commands for training on your own text, in order, with the example recipe. */
 @Timeout(180)
 class OwnTextSystemTest {
     private static final Path EXAMPLES = Path.of("../docs/examples");

@@ -17,7 +17,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A job of several stages outlives its cluster, and ends in the bits of the same recipe trained by one command, with other workers. */
+/**
+ * A multi-stage job must survive a cluster kill, and be bit-identical to {@code steel train} with a different worker
+ * count.
+ */
 @Timeout(400)
 class PipelineSystemTest {
     private static final ObjectMapper JSON = new ObjectMapper();

@@ -18,8 +18,8 @@ import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.ops.examples.QuickstartCorpus;
 
 /**
- * Processes that clean are killed with -9 at random moments and started again; the files end as those of a run that nobody
- * touched, with any number of threads. {@code -Dsteel.prepare.kills=20} for a longer one.
+ * Kills preprocessing with SIGKILL at random times and restarts it. The output must match an uninterrupted run, for any
+ * thread count. Use {@code -Dsteel.prepare.kills=20} for a longer test.
  */
 @Timeout(600)
 class PrepareKillSystemTest {
@@ -31,7 +31,7 @@ class PrepareKillSystemTest {
     @TempDir
     private Path folder;
 
-    /** Files of the inputs, each of them smaller than a unit. */
+    /** The number of input files. Each is small enough to be one unit. */
     private long units;
 
     @BeforeEach
@@ -76,7 +76,7 @@ class PrepareKillSystemTest {
         return new CleaningFolder(folder.resolve(out));
     }
 
-    /** Waits until so many units are done and a little longer; whether it still runs. */
+    /** Waits for the given number of units plus a random delay. Returns whether the process is still running. */
     private boolean reaches(Process process, long units, Random random) throws InterruptedException {
         while (folder("broken").unitsDone() < units && !process.waitFor(2, TimeUnit.MILLISECONDS)) {
             continue;
@@ -92,7 +92,7 @@ class PrepareKillSystemTest {
         int killed = 0;
         for (int kill = 0; kill < KILLS; kill++) {
             Process process = start("broken", 1 + random.nextInt(8));
-            // from before the first unit to behind most of them
+            // spreads the kills over the job, starting before the first unit
             killed += reaches(process, units * kill / (KILLS + 1), random) ? 1 : 0;
             process.destroyForcibly().waitFor();
             assertThat(folder("broken").isPublished())

@@ -22,8 +22,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * SmolLM2-135M-Instruct, named as on the hub, through the commands. {@code tools/make_real_model_cases.py} computes the expected
- * values with transformers. Run by {@code steel test --real}.
+ * Runs the commands on SmolLM2-135M-Instruct, given by its hub name. {@code tools/make_real_model_cases.py} computes
+ * the expected values with transformers. Run by {@code steel test --real}.
  */
 @Tag("real")
 class RealModelSystemTest {
@@ -37,7 +37,7 @@ class RealModelSystemTest {
      * full update. A wrong token, mask or rate changes a loss by more than 0.01.
      */
     private static final double LOSS_TOLERANCE = 2e-3;
-    /** The same causes, for gradient norms of 10 to 50, in percent. */
+    /** The tolerance for gradient norms of 10 to 50, in percent. The causes are the same as for the loss. */
     private static final double NORM_TOLERANCE = 0.5;
 
     private static JsonNode expected;
@@ -92,7 +92,7 @@ class RealModelSystemTest {
         assertSteps(train("dpo"), expected.at("/dpo/steps"));
     }
 
-    /** Sampled answers have no counterpart in transformers; the greedy answer of the first validation has. */
+    /** Only the greedy answer of the first validation can be compared with transformers, not the sampled answers. */
     @Test
     void grpoRewardsTheAnswerOfTransformersAndLearns() throws Exception {
         TrainedRun run = train("grpo");

@@ -301,7 +301,10 @@ class RecipeCommandsTest {
         assertThat(CliRun.of("plan", pairs, "--dir", folder).err()).contains("no fine-tuning run has started there");
     }
 
-    /** Two machines swap halves of the gradient and of what comes of it: each sends and receives one whole gradient. */
+    /**
+     * Two machines exchange half of the gradient and half of the result, so each sends and receives one gradient's
+     * size.
+     */
     @Test
     void planSaysWhatAStepWaitsForBetweenMachines() throws IOException {
         CliRun run = CliRun.of("plan", recipe, "--workers", 4, "--machines", 2, "--link", "1Gbit", "--json");

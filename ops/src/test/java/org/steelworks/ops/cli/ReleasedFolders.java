@@ -15,15 +15,18 @@ import java.util.zip.ZipInputStream;
 import org.steelworks.checkpoint.catalog.CheckpointHash;
 import org.steelworks.checkpoint.catalog.CheckpointLocation;
 
-/** What an earlier build left on the disk, where it left it: its journals name absolute paths. */
+/**
+ * Extracts the folders that an earlier release wrote. They go to their original location, because the journals contain
+ * absolute paths.
+ */
 final class ReleasedFolders implements AutoCloseable {
     static final Path ROOT = Path.of("/tmp/steelworks-released");
 
     /**
-     * How the earlier build itself brought a run to its end.
+     * The digests of a finished run.
      *
-     * @param state digest of the last checkpoint's state
-     * @param ledger digest of the ledger's bytes
+     * @param state the digest of the last checkpoint's state
+     * @param ledger the digest of the ledger file
      */
     record End(String state, String ledger) {}
 
@@ -49,13 +52,17 @@ final class ReleasedFolders implements AutoCloseable {
         return new ReleasedFolders(root);
     }
 
-    /** @param run its folder below the root */
+    /**
+     * Returns the digests that the earlier release produced.
+     *
+     * @param run the run's folder, relative to the root
+     */
     static End end(String run) throws IOException {
         String[] words = columns("ends.txt", run);
         return new End(words[1], words[2]);
     }
 
-    /** How a run ended in this build. */
+    /** Computes the digests of a run folder. */
     static End reached(Path run) throws IOException, NoSuchAlgorithmException {
         byte[] ledger = Files.readAllBytes(run.resolve("ledger.jsonl"));
         return new End(
@@ -63,7 +70,7 @@ final class ReleasedFolders implements AutoCloseable {
                 HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256").digest(ledger)));
     }
 
-    /** The line of a run in a table of ends. */
+    /** Returns the columns of a run's line in a table of expected results. */
     static String[] columns(String table, String run) throws IOException {
         try (InputStream in = resource(table)) {
             return new String(in.readAllBytes(), java.nio.charset.StandardCharsets.UTF_8)

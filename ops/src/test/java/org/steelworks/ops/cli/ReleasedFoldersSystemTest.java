@@ -21,8 +21,8 @@ import org.steelworks.core.generation.Chapter;
 import org.steelworks.ops.node.wiring.LocalNode;
 
 /**
- * Folders, journals, checkpoints and ledgers of the first released build go on in this one, with the bits that it would have
- * given itself. On a machine of another kind than theirs they go on in a new chapter.
+ * Resumes the folders, journals, checkpoints and ledgers of the first release. The results must be bit-identical to
+ * that release's. On different hardware, the runs resume in a new chapter.
  */
 @Timeout(300)
 class ReleasedFoldersSystemTest {
@@ -83,7 +83,9 @@ class ReleasedFoldersSystemTest {
         assertEnd("run", 20);
     }
 
-    /** Whether the run went on as it was, and so has the bits of the released build. */
+    /**
+     * Checks a finished run. Returns true if it stayed in its first chapter, and so matches the release bit for bit.
+     */
     private static boolean assertEnd(String run, long opening) throws Exception {
         Chapter chapter = chapter(run);
         if (chapter.number() == 1) {

@@ -30,8 +30,9 @@ import org.steelworks.ops.admin.join.Invitation;
 import org.steelworks.ops.admin.join.JoinBundle;
 
 /**
- * A LoRA run, a GRPO run, a fork and a cluster that commit c1eb0f9b left unfinished resume to the bits that it reached itself. On
- * another CPU model they resume in a new chapter, with the same kernels and arithmetic and nearly the same loss.
+ * Resumes a LoRA run, a GRPO run, a fork and a cluster that commit c1eb0f9b left unfinished. The results must be
+ * bit-identical to that commit's. On another CPU model they resume in a new chapter, with the same kernels and
+ * arithmetic and nearly the same loss.
  */
 @Timeout(400)
 class ReleasedLoraSystemTest {

@@ -28,8 +28,8 @@ import org.steelworks.ops.run.files.RunRecipes;
 import org.steelworks.ops.run.finetune.TuningRun;
 
 /**
- * Fine-tuning runs that commit f527ee1 left unfinished resume to the bits that it reached itself. On another CPU model they resume
- * in a new chapter, with the same recipe digest and nearly the same loss.
+ * Resumes fine-tuning runs that commit f527ee1 left unfinished. The results must be bit-identical to that commit's. On
+ * another CPU model they resume in a new chapter, with the same recipe digest and nearly the same loss.
  */
 @Timeout(300)
 class ReleasedTuningSystemTest {
@@ -73,7 +73,7 @@ class ReleasedTuningSystemTest {
                     "data.template=model");
             assertThat(other.err()).contains("was used for another request");
 
-            // The request changes nothing for SFT on the same CPU. DPO and GRPO would change their arithmetic.
+            // --new-chapter changes nothing for SFT on the same CPU. DPO and GRPO would change their arithmetic.
             boolean newChapter = true;
             for (String job : JOBS) {
                 String run = "cluster/node/jobs/" + job;
@@ -89,7 +89,7 @@ class ReleasedTuningSystemTest {
         }
     }
 
-    /** The archive's runs come from another CPU, so this one starts here, from rows as the earlier releases stored them. */
+    /** Starts a new run from rows in the older format, because the archived runs come from another CPU. */
     @Test
     @Tag("long")
     void shouldChangeTheArithmeticOnlyOnRequestAndVerifyBothChapters() throws Exception {
@@ -206,7 +206,7 @@ class ReleasedTuningSystemTest {
         return JSON.readTree(asked.out());
     }
 
-    /** With a token that the released commit made. */
+    /** Runs a command with a token that the released commit created. */
     private static CliRun steel(LocalNode node, Object... arguments) {
         List<Object> all = new ArrayList<>(List.of(arguments));
         all.addAll(List.of("--cluster", node.url(), "--token-file", ROOT.resolve("work/ada.token")));

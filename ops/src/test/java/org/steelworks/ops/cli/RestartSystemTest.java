@@ -21,18 +21,19 @@ import org.steelworks.checkpoint.catalog.CheckpointCatalog;
 import org.steelworks.checkpoint.store.DirectoryStore;
 
 /**
- * A cluster is ended by SIGTERM at seeded random moments, while it starts, forms, trains or saves, and started again: nothing
- * is trained twice, and the run has the bits of one that was left alone. {@code -Dsteel.restarts=N} for more of them.
+ * Restarts a cluster with SIGTERM at seeded random times, while it starts, forms, trains or saves. No step may be
+ * trained twice, and the run must be bit-identical to an uninterrupted one. {@code -Dsteel.restarts=N} sets the number
+ * of restarts.
  *
- * <p>The short forms, with one end each, are {@link TrainSystemTest} and {@link ClusterCommandsSystemTest}.
+ * <p>The short forms, with one shutdown each, are {@link TrainSystemTest} and {@link ClusterCommandsSystemTest}.
  */
 @Tag("long")
 @Timeout(1800)
 class RestartSystemTest {
     private static final int RESTARTS = Integer.getInteger("steel.restarts", 3);
-    /** That the last life adds. */
+    /** The number of steps to train after the last restart. */
     private static final int LAST_STEPS = 30;
-    /** A life's longest time until its end is asked for, milliseconds. */
+    /** The maximum time for which the cluster runs before SIGTERM. */
     private static final int LONGEST_LIFE_MS = 8_000;
 
     /** Exit code of a process that was signalled before its command ran. */
@@ -60,7 +61,7 @@ class RestartSystemTest {
                 }
                 boolean ended = cluster.waitFor(random.nextInt(LONGEST_LIFE_MS), TimeUnit.MILLISECONDS);
                 assertThat(ended).as(said()).isFalse();
-                // as a service manager does, which signals every process
+                // signal every process, as a service manager does
                 cluster.descendants().forEach(ProcessHandle::destroy);
                 cluster.destroy();
                 assertThat(cluster.waitFor(60, TimeUnit.SECONDS)).as(said()).isTrue();
@@ -127,7 +128,7 @@ class RestartSystemTest {
         return CliRun.of(all.toArray());
     }
 
-    /** Every step that the ledger has is in the newest checkpoint. */
+    /** Checks that the newest checkpoint covers every step in the ledger. */
     private void assertNothingForgotten() throws IOException {
         Path ledger = run().resolve("ledger.jsonl");
         long decided = Files.exists(ledger) ? Files.readAllLines(ledger).size() : 0;
@@ -141,7 +142,7 @@ class RestartSystemTest {
         assertThat(saved).as(said()).isEqualTo(decided);
     }
 
-    /** No generation began before the step that the one before had reached. */
+    /** Checks that no generation started at an earlier step than its predecessor had reached. */
     private void assertNoStepBack(int steps) throws IOException {
         long reached = 0;
         for (String line : Files.readAllLines(run().resolve("events.jsonl"))) {

@@ -67,7 +67,7 @@ class RevokedNodeTest {
         return NodeSettings.from(config);
     }
 
-    /** In the background, because a node with the control role waits to be let in. */
+    /** Starts a node in the background, because a node with the control role blocks until it has joined. */
     private CompletableFuture<Node> start(NodeSettings settings) {
         CompletableFuture<Node> node = CompletableFuture.supplyAsync(
                 () -> Node.start(settings, incarnation -> Behaviors.empty()), task -> new Thread(task).start());

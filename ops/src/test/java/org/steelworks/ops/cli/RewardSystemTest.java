@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs of kind grpo, with real processes: a model of random weights that a program rewards for what it writes. */
+/** Runs GRPO with real processes, a randomly initialized model and an external reward program. */
 @Timeout(300)
 class RewardSystemTest {
     private static final ObjectMapper JSON = new ObjectMapper();
@@ -20,7 +20,7 @@ class RewardSystemTest {
     private static final int PROMPTS = 4;
     private static final int COMPLETIONS = 3;
 
-    /** The longer the line with the answer, the better; what the file says is added. */
+    /** A reward script that returns the length of the input line plus a bonus read from a file. */
     private static final String PROGRAM =
             """
             while read -r line; do

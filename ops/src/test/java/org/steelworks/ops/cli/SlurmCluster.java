@@ -68,7 +68,7 @@ final class SlurmCluster {
                 .untilAsserted(() -> assertThat(run("sinfo", "-h", "-o", "%t")).isEqualTo("idle"));
     }
 
-    /** Where commands run, and jobs write. */
+    /** The working directory of commands, which also receives job output. */
     Path folder() {
         return lab.folder(machine);
     }

@@ -15,7 +15,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.ops.lab.Lab;
 import org.steelworks.ops.lab.drill.DrillRun;
 
-/** All workers of a run come from Slurm jobs of the kit's script, which end in every way. The run has no regular checkpoints. */
+/**
+ * Supplies all workers of a run through the kit's Slurm script, and cancels, times out and preempts their jobs. The run
+ * has no periodic checkpoints.
+ */
 @Tag("long")
 @Timeout(1500)
 class SlurmSystemTest {
@@ -66,7 +69,7 @@ class SlurmSystemTest {
             steel("stop", "pretrain-0001");
             run.until("it ends", trained::stopped);
             assertThat(trained.dir().resolve("events.jsonl")).content().doesNotContain("\"type\":\"rollback\"");
-            // the last checkpoint is the one of the last drain
+            // the last drain wrote the last checkpoint
             int steps = (int) trained.steps();
             trained.assertSameAs(TrainedRun.calm(recipe, dir.resolve("calm"), steps), steps);
         }

@@ -10,12 +10,12 @@ import org.apache.sshd.server.config.keys.AuthorizedKeysAuthenticator;
 import org.apache.sshd.server.keyprovider.SimpleGeneratorHostKeyProvider;
 import org.apache.sshd.server.shell.ProcessShellFactory;
 
-/** An ssh server on loopback that lets one key in and runs commands as this user. */
+/** An SSH server on loopback that accepts one key and runs commands as the current user. */
 public final class SshMachine implements AutoCloseable {
     private final SshServer server;
     private final Path key;
 
-    /** @param where makes of a user's name and a shell the command that runs it */
+    /** @param where maps the login name and the shell command to the process to start */
     public SshMachine(Path folder, BiFunction<String, ProcessBuilder, ProcessBuilder> where)
             throws IOException, InterruptedException {
         key = folder.resolve("key");
@@ -26,7 +26,7 @@ public final class SshMachine implements AutoCloseable {
         server.setPort(0);
         server.setKeyPairProvider(new SimpleGeneratorHostKeyProvider(folder.resolve("host-key")));
         server.setPublickeyAuthenticator(new AuthorizedKeysAuthenticator(folder.resolve("key.pub")));
-        // as sshd does
+        // run the command through a shell, as sshd does
         server.setCommandFactory((channel, command) -> {
             ProcessBuilder shell =
                     where.apply(channel.getSession().getUsername(), new ProcessBuilder("sh", "-c", command));
@@ -35,7 +35,7 @@ public final class SshMachine implements AutoCloseable {
         server.start();
     }
 
-    /** Of a client, as a list in YAML. */
+    /** Returns the ssh client options as a YAML list. */
     public String options() {
         return "[-F, /dev/null, -p, %d, -i, %s, -o, StrictHostKeyChecking=no, -o, UserKnownHostsFile=/dev/null, -q]"
                 .formatted(server.getPort(), key);

@@ -14,7 +14,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.steelworks.data.shard.FileDigest;
 
-/** Commands in this process, and what they leave in a run's folder. */
+/** Test helpers that run commands in this process and read run folders. */
 final class Steel {
 
     static final ObjectMapper JSON = new ObjectMapper();
@@ -40,7 +40,7 @@ final class Steel {
         return JSON.readTree(ok(arguments));
     }
 
-    /** @param arguments of {@code checkpoint hash} */
+    /** Runs {@code checkpoint hash} with the given arguments, and returns the hash. */
     static String hash(Object... arguments) {
         String out = ok(Stream.concat(Stream.of("checkpoint", "hash"), Stream.of(arguments))
                 .toArray());

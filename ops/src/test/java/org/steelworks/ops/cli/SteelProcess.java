@@ -12,11 +12,11 @@ import java.util.concurrent.TimeUnit;
 import org.awaitility.Awaitility;
 import org.steelworks.ops.platform.machine.WorkerJvm;
 
-/** Our command in a process of its own. */
+/** Runs {@code steel} in a child process. */
 final class SteelProcess {
     private SteelProcess() {}
 
-    /** Starts it; all that it says is appended to {@code log}. */
+    /** Starts the command, and appends its standard output and error to {@code log}. */
     static Process start(Path log, List<String> flags, List<?> arguments) throws IOException {
         File said = log.toFile();
         return builder(flags, arguments)
@@ -26,12 +26,12 @@ final class SteelProcess {
     }
 
     /**
-     * A process that is not started.
+     * Builds the process without starting it.
      *
-     * @param flags of the JVM
+     * @param flags the JVM flags
      */
     static ProcessBuilder builder(List<String> flags, List<?> arguments) {
-        // A shell's background commands ignore SIGINT, and so would all that they start, these tests included.
+        // A shell's background jobs ignore SIGINT, and their children inherit that, so restore the default handler.
         List<String> command = new ArrayList<>(List.of("env", "--default-signal=INT"));
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
         command.addAll(WorkerJvm.access());
@@ -42,7 +42,7 @@ final class SteelProcess {
         return new ProcessBuilder(command);
     }
 
-    /** As {@code kill -9} does, and waits for the workers, which end with their node. */
+    /** Kills a node with SIGKILL, and waits for its workers to exit. */
     static void kill(Process node) throws InterruptedException {
         List<ProcessHandle> children = node.descendants().toList();
         node.destroyForcibly();

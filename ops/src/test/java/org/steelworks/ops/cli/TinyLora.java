@@ -61,7 +61,7 @@ public final class TinyLora {
         return run;
     }
 
-    /** The same as a PEFT folder. */
+    /** Writes a run with {@link #writeRun}, and exports it as a PEFT adapter. */
     public static Path writeAdapter(Path folder, Path base, long seed) throws IOException {
         Path run = writeRun(folder.resolveSibling(folder.getFileName() + "-run"), base, seed);
         CliRun export = CliRun.of("export", run, "--adapter", "--out", folder);

@@ -21,8 +21,8 @@ import org.steelworks.eval.inference.ModelFolder;
 import org.steelworks.gpu.tensor.FlatVectors;
 
 /**
- * Models of three layers with random weights, 256 positions and 512 ids, whose numbers PyTorch computed, and a tokenizer
- * whose id b is the byte b; 259 pads, 260 and 261 begin and end messages.
+ * A test model with three layers, random weights, 256 positions and 512 token ids, with reference values from PyTorch.
+ * In its tokenizer, id b is the byte b, 259 is padding, and 260 and 261 start and end a message.
  */
 public final class TinyModel {
     private TinyModel() {}
@@ -32,7 +32,7 @@ public final class TinyModel {
         return Path.of(System.getProperty("steel.home"));
     }
 
-    /** A file of numbers that PyTorch made, kept with the tests of the kernels. */
+    /** Returns a PyTorch golden file from the kernel tests' resources. */
     public static Path golden(String name) {
         return home().resolve("gpu-actors/src/test/resources/goldens").resolve(name);
     }
@@ -53,7 +53,7 @@ public final class TinyModel {
         return folder;
     }
 
-    /** Writes a run's folder with checkpoints of the model: moments are 1 and 2 times the weights. */
+    /** Writes a run folder with checkpoints of the model. The two optimizer moments are 1 and 2 times the weights. */
     public static Path writeRun(Path run, long... steps) throws IOException {
         write(run.resolve("model"));
         writeCheckpoints(run, steps);
@@ -96,7 +96,7 @@ public final class TinyModel {
         return result.flip();
     }
 
-    /** The weights of a parameter as the model's file has them. */
+    /** Reads a parameter's weights from the model file. */
     static ByteBuffer weights(ModelImport model, Parameter parameter) throws IOException {
         ByteBuffer bytes =
                 ByteBuffer.allocate((int) parameter.length() * Float.BYTES).order(ByteOrder.LITTLE_ENDIAN);

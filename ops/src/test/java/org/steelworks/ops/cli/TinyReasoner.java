@@ -10,7 +10,7 @@ import org.steelworks.ops.serve.ScriptedModel;
 
 /** A model that reasons and then answers "ok". After a prompt that opens or closes the block, it continues from there. */
 public final class TinyReasoner {
-    /** More tokens than an exact match with "ok" may have. */
+    /** The reasoning tokens. They exceed the token limit for an exact match with "ok". */
     private static final List<String> STEPS =
             IntStream.rangeClosed(1, 40).mapToObj(i -> "(" + i + ")").toList();
 

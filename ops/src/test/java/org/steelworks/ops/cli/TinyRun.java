@@ -10,7 +10,7 @@ import org.steelworks.data.shard.format.TokenType;
 
 /** A recipe with shards for a model so small that a step takes milliseconds. */
 final class TinyRun {
-    /** Steps of a run that its test stops: on a slow machine it takes no more of them than needed, on a fast one it does not end early. */
+    /** The step count for a run that its test stops. It is too large to finish early, even on a fast machine. */
     static final int ENDLESS = 1_000_000;
 
     private static final int VOCABULARY = 64;
@@ -26,7 +26,7 @@ final class TinyRun {
         return Files.writeString(dir.resolve("tiny.yaml"), RECIPE.formatted(SEQUENCE, steps));
     }
 
-    /** The same with a second, smaller set, {@code more}, of twice the weight. */
+    /** Like {@link #write}, with a second, smaller shard set {@code more} of twice the weight. */
     static Path writeMixture(Path dir, int steps) throws IOException {
         Path recipe = write(dir, steps);
         writeSet(dir.resolve("more"), BLOCKS / 8, 11);

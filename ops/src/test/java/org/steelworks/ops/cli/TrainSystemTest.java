@@ -25,8 +25,8 @@ import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.ops.cli.console.CommandFailure;
 
 /**
- * The bits promise with real processes, on a mixture of two shard sets: node and workers are killed, and the run ends as if
- * nothing had happened.
+ * Tests bit-exact recovery with real processes and a mixture of two shard sets. The node and workers are killed, and
+ * the run must match a fault-free one.
  */
 @Timeout(300)
 class TrainSystemTest {
@@ -200,7 +200,7 @@ class TrainSystemTest {
                 StandardCharsets.UTF_8);
     }
 
-    /** A shard in the layout of the original's reader: magic, version 1, type code 4 (int32), number of tokens, tokens. */
+    /** Writes a shard in Steel-LLM's format: magic, version 1, type code 4 (int32), token count, tokens. */
     private static void writeShard(String set, int blocks, long factor) throws IOException {
         int tokens = BLOCK * blocks;
         ByteBuffer bytes = ByteBuffer.allocate(24 + 4 * tokens).order(ByteOrder.LITTLE_ENDIAN);

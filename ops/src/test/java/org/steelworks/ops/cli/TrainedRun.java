@@ -9,16 +9,16 @@ import org.steelworks.checkpoint.catalog.CheckpointCatalog;
 import org.steelworks.checkpoint.catalog.CheckpointHash;
 import org.steelworks.checkpoint.store.DirectoryStore;
 
-/** What a training run left in its folder. */
+/** Reads and compares the output folder of a training run. */
 record TrainedRun(Path dir) {
-    /** Trains so many steps with one worker. */
+    /** Trains a fault-free reference run with one worker. */
     static TrainedRun calm(Path recipe, Path dir, int steps) {
         CliRun calm = CliRun.of("train", recipe, "--dir", dir, "--workers", 1, "--set", "train.steps=" + steps);
         assertThat(calm.exitCode()).as(calm.err()).isZero();
         return new TrainedRun(dir);
     }
 
-    /** Whether it has ended because it was told to. */
+    /** Whether the run has stopped on request. */
     boolean stopped() throws IOException {
         Path events = dir.resolve("events.jsonl");
         return Files.exists(events)
@@ -26,18 +26,18 @@ record TrainedRun(Path dir) {
                         .anyMatch(line -> line.contains("\"type\":\"ended\"") && line.contains("stopped as requested"));
     }
 
-    /** Lines of its metrics so far. */
+    /** Returns the number of steps recorded in the metrics file. */
     long steps() throws IOException {
         Path metrics = dir.resolve("metrics.jsonl");
         return Files.exists(metrics) ? Files.readAllLines(metrics).size() : 0;
     }
 
-    /** All bits of the state after a step, which has a checkpoint. */
+    /** Returns the state hash of the given step's checkpoint. */
     private String hash(int step) throws IOException {
         return CheckpointHash.ofState(new CheckpointCatalog(new DirectoryStore(dir.resolve("checkpoints"))).open(step));
     }
 
-    /** It took so many steps and every one has the bits of the other's. */
+    /** Checks the step count, and that the final state and the ledger are bit-identical to the other run's. */
     void assertSameAs(TrainedRun other, int steps) throws IOException {
         assertThat(hash(steps)).isEqualTo(other.hash(steps));
         assertThat(dir.resolve("ledger.jsonl")).hasSameBinaryContentAs(other.dir.resolve("ledger.jsonl"));

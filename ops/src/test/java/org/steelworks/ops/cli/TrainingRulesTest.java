@@ -15,7 +15,10 @@ import org.steelworks.ops.cli.train.RepeatedSteps;
 import org.steelworks.ops.run.data.SourcePasses;
 import org.steelworks.ops.run.files.RunRecipes;
 
-/** What is said before a run takes steps that are not what somebody means. */
+/**
+ * Tests the warnings about steps that the user probably did not intend: zero learning rate, recomputed steps and
+ * repeated data.
+ */
 class TrainingRulesTest {
     private static final Path RUN = Path.of("/r/run");
 
@@ -70,7 +73,7 @@ class TrainingRulesTest {
         List<SourcePasses.Source> sets =
                 List.of(new SourcePasses.Source("/large", 1, 1000), new SourcePasses.Source("/small", 3, 100));
 
-        // 100 steps of 10: 750 sequences of the 100, 250 of the 1000
+        // 100 steps of 10 samples: 750 from the set of 100, and 250 from the set of 1000
         assertThat(PassesRule.advice(100, 10, SourcePasses.of(100, 10, sets)))
                 .hasValueSatisfying(said ->
                         assertThat(said.what()).contains("read 7.5 times").contains("/small"));

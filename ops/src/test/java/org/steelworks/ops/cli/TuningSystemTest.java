@@ -23,9 +23,9 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.steelworks.ops.node.process.WorkerProcesses;
 
 /**
- * The bits promise for runs that learn from examples, pairs and rewards, whoever computes and whoever is killed.
+ * SFT, DPO and GRPO runs must be bit-identical for any worker count, whichever process is killed.
  *
- * <p>The short forms are {@link PipelineSystemTest} for examples and pairs, and {@link RewardSystemTest}.
+ * <p>The short forms are {@link PipelineSystemTest} for SFT and DPO, and {@link RewardSystemTest}.
  */
 @Tag("long")
 @Timeout(1800)
@@ -95,7 +95,7 @@ class TuningSystemTest {
                 arguments(recipe, "killed", workers));
     }
 
-    /** Two workers begin, and are killed with their node at a quarter of the run. */
+    /** Starts with two workers, and kills them with their node after a quarter of the steps. */
     private void killOnce(Path recipe, TrainedRun run, int steps) throws Exception {
         Process node = start(recipe, 2);
         try {
@@ -110,7 +110,10 @@ class TuningSystemTest {
         assertThat(run.steps()).isLessThan(steps);
     }
 
-    /** One to three workers, of which one or all are killed with their node at any moment, until there were enough kills. */
+    /**
+     * Runs with one to three workers, and kills a worker or the whole node at random times, {@link #KILLS} times in
+     * total.
+     */
     private void killOften(Path recipe, TrainedRun run, int steps) throws Exception {
         SplittableRandom random = new SplittableRandom(Long.getLong("steel.seed", 22));
         int kills = 0;
@@ -150,7 +153,7 @@ class TuningSystemTest {
         TrainedRun calm = new TrainedRun(folder.resolve("calm"));
 
         TrainedRun killed = new TrainedRun(folder.resolve("killed"));
-        // the others are killed in the long form
+        // SFT and DPO runs are only killed in the long form
         boolean kills = KILLS > 0 || kind.equals("grpo");
         if (KILLS > 0) {
             killOften(recipe, killed, steps);

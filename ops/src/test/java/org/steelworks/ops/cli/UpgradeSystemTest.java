@@ -116,7 +116,7 @@ class UpgradeSystemTest {
         return List.of(dir.resolve("old/steel").toString());
     }
 
-    /** A folder whose {@code steel} is that command. */
+    /** Creates a release folder whose {@code steel} script runs the given command. */
     private static void release(Path folder, List<String> command) throws IOException {
         String words = command.stream()
                 .map(word -> "'" + word.replace("'", "'\\''") + "'")
@@ -126,7 +126,7 @@ class UpgradeSystemTest {
         assertThat(steel.toFile().setExecutable(true)).isTrue();
     }
 
-    /** A machine with a release, and those settings that every release with several machines knows. */
+    /** Adds a machine with a release installed. Uses only settings that every multi-machine release supports. */
     private static void install(Lab lab, Authority authority, List<String> command, String... roles)
             throws IOException {
         int machine = lab.add();
@@ -153,7 +153,7 @@ class UpgradeSystemTest {
         return hosts.out();
     }
 
-    /** On the first machine, with the release that it has. */
+    /** Runs a command on the first machine with its current release. Returns whether it succeeded. */
     private boolean steel(Lab lab, Object... arguments) throws Exception {
         ProcessBuilder steel = new ProcessBuilder("current/steel");
         Stream.of(arguments).map(String::valueOf).forEach(steel.command()::add);

@@ -223,7 +223,7 @@ class UploadCommandsTest {
         assertThat(shards).doesNotExist();
     }
 
-    /** With a new store, as after a restart. */
+    /** Sweeps the uploads at a later time, with a new store as after a restart. */
     private static void sweepAfter(Duration time) {
         UploadStore later = new UploadStore(server.uploads.store().settings(), Clock.offset(Clock.systemUTC(), time));
         new Uploads(later, server.uploads.users(), UploadCopies.NONE).sweep();
@@ -248,7 +248,7 @@ class UploadCommandsTest {
                 .isLessThan(18 << 20);
     }
 
-    /** Forwards connections to the server, and closes each one after it has sent so many bytes. */
+    /** Forwards connections to the server, and closes each one after {@code most} request bytes. */
     private static void relay(ServerSocket relay, long most, AtomicLong sent) throws IOException {
         URI to = URI.create(server.url());
         while (true) {
@@ -280,7 +280,7 @@ class UploadCommandsTest {
             try {
                 work.run();
             } catch (IOException closed) {
-                // the end of a connection, or of the relay
+                // the connection or the relay was closed
             }
         });
         thread.setDaemon(true);

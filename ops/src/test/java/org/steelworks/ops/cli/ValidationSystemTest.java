@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Validation at intervals of steps, with real processes. */
+/** Tests periodic validation with real processes. */
 @Timeout(300)
 class ValidationSystemTest {
     private static final ObjectMapper JSON = new ObjectMapper();

@@ -12,9 +12,9 @@ import java.util.Locale;
 import java.util.concurrent.Callable;
 import org.steelworks.ops.lab.drill.StepClock;
 
-/** A stopwatch on a run that faults happen to. It sees steps while it waits. Used by one thread. */
+/** Measures how a run recovers from injected faults. It polls for new steps while a caller waits. Not thread-safe. */
 final class WatchedRun {
-    /** Steps of one generation after which nobody copies state any more, and deadlines are short again. */
+    /** The number of steps in one generation after which state transfers are over and timeouts are short again. */
     private static final int CALM_STEPS = 12;
 
     private final List<TrainedRun> copies;
@@ -38,7 +38,7 @@ final class WatchedRun {
         return clock.last();
     }
 
-    /** A fault is made now: times and events count from here. */
+    /** Marks the time of a fault. Later timings and events are relative to this mark. */
     void mark() throws IOException {
         eventsBefore = allEvents().length();
         clock.look(now());
@@ -46,13 +46,13 @@ final class WatchedRun {
         generation = clock.generation();
     }
 
-    /** Since the mark. */
+    /** Returns the events since the mark. */
     String events() throws IOException {
         String all = allEvents();
         return all.substring(Math.min(all.length(), eventsBefore));
     }
 
-    /** Whether that node sends the run's blocks now. */
+    /** Whether the given node currently streams the run's training data. */
     boolean isFedBy(String node) throws IOException {
         String all = allEvents();
         return all.lastIndexOf("training data comes from " + node) == all.lastIndexOf("training data comes from ");
@@ -79,13 +79,13 @@ final class WatchedRun {
                 });
     }
 
-    /** Waits for something, and notes how long after the mark it came. */
+    /** Waits for a condition, and records the time since the mark. */
     void time(String what, Callable<Boolean> condition) {
         until(what, condition);
         note("%s after %.2f s", what, now() - faultAt);
     }
 
-    /** The first step of a later generation that the run did not have before. */
+    /** Waits for the first new step of a generation that started after the mark. */
     void nextStep() {
         time("next step", () -> clock.generation() > generation);
     }
@@ -94,12 +94,12 @@ final class WatchedRun {
         until("an event with " + words, () -> events().contains(words));
     }
 
-    /** Lets the fault last until so long after the mark. */
+    /** Waits until the given number of seconds have passed since the mark. */
     void lasts(double seconds) {
         until("the fault's end", () -> now() >= faultAt + seconds);
     }
 
-    /** Until so many workers have trained calmly for some steps from now on. */
+    /** Waits for {@link #CALM_STEPS} more steps in one generation with the given worker count. */
     void calmWith(int workers) {
         long from = step();
         until(workers + " workers train", () -> {
@@ -112,7 +112,10 @@ final class WatchedRun {
         });
     }
 
-    /** The longest step since the mark as the workers timed it: they may train on while nothing is recorded. */
+    /**
+     * Records and returns the longest step since the mark, in seconds. Uses the workers' timings, because they may keep
+     * training while no steps are being recorded.
+     */
     double noteLongestStep() {
         List<StepClock.Seen> since = clock.steps().stream()
                 .filter(step -> step.atSeconds() > faultAt)
@@ -128,7 +131,7 @@ final class WatchedRun {
         notes.add(String.format(Locale.ROOT, format, values));
     }
 
-    /** What was noted since the last report, and the longest time without a recorded step since a moment. */
+    /** Returns the notes since the last report, plus the longest gap between recorded steps after {@code from}. */
     String report(double from) {
         double longest = 0;
         double before = from;

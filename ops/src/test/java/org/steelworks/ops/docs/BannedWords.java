@@ -29,7 +29,7 @@ final class BannedWords {
         return new Ban(Pattern.compile("\\b(" + words + ")\\b", Pattern.CASE_INSENSITIVE), instead);
     }
 
-    /** One complaint for each use in the text, with what to write instead. */
+    /** Returns a message for each banned word in the text, with its replacement. */
     static List<String> in(String text) {
         String oneLine = text.replaceAll("\\s+", " ");
         return BANS.stream()

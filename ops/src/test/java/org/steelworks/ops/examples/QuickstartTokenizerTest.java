@@ -17,7 +17,7 @@ class QuickstartTokenizerTest {
     @TempDir
     Path folder;
 
-    /** The one that recipes of the documentation name. */
+    /** Opens the tokenizer that the documentation's recipes use. */
     private Tokenizer tokenizer() throws IOException {
         return tokenizer("tokenizer");
     }

@@ -23,7 +23,7 @@ import org.steelworks.ops.remote.hub.PackageIndex;
 public final class CudaInstaller {
     private static final String OTHER_DISK = "or set " + CudaInstallation.VARIABLE + " to a folder on another disk";
 
-    /** Hears how an installation is going. */
+    /** Receives the progress of an installation. */
     public interface Progress extends HubProgress {
         default void downloaded(long done, long total) {}
 
@@ -94,7 +94,7 @@ public final class CudaInstaller {
     }
 
     private void download(List<PackageIndex> indexes, Progress progress) throws IOException {
-        // All are located first, so that an incomplete mirror is reported before the long work.
+        // Locate all wheels first, so that an incomplete mirror is reported before the long download.
         Map<Wheel, Source> sources = new HashMap<>();
         for (Wheel wheel : wheels) {
             sources.put(wheel, locate(wheel, indexes, progress));

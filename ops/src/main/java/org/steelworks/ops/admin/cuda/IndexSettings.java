@@ -35,9 +35,9 @@ public final class IndexSettings {
     }
 
     /**
-     * The indexes in the order in which to ask them. The default index is absent if a mirror replaces it.
+     * Returns the indexes in lookup order. The default index is absent if a mirror replaces it.
      *
-     * @param etc the folder of the system's settings
+     * @param etc the system configuration folder
      */
     public static List<PackageIndex> read(HubSettings settings, Path etc) throws IOException {
         IndexSettings found = new IndexSettings(settings.environment());

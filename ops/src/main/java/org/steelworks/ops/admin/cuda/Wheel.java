@@ -15,10 +15,10 @@ import org.steelworks.core.io.Disk;
 /**
  * A Python package with native libraries.
  *
- * @param unpackedBytes of the files that {@link #unpack} writes
+ * @param unpackedBytes the total size of the files that {@link #unpack} writes
  */
 public record Wheel(String name, long bytes, long unpackedBytes, String sha256) {
-    /** Libraries and licences. No such name leads out of the folder. */
+    /** Matches the libraries and licences to unpack. A matching path cannot escape the target folder. */
     private static final Pattern KEPT = Pattern.compile(
             "(?i)(\\w+/)+lib/[\\w-]+\\.so[.0-9]*|\\w[\\w.-]*\\.dist-info/(licenses/)?(license|notice)[\\w.]*");
 

@@ -22,11 +22,14 @@ import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
 import org.steelworks.ops.admin.doctor.ControlTry.Reach;
 
-/** Goes to a control node as a node does, up to the point where it would begin to speak. Blocks. */
+/**
+ * Tests the connection to a control node: connects and completes the TLS handshake as a node would, but sends no
+ * message. Blocking.
+ */
 final class ControlProbe {
     private static final String PROTOCOL = "TLSv1.3";
 
-    /** What Java says where the other end told why it broke off, and that was a certificate or its authority. */
+    /** Matches Java's message for a TLS alert with which the peer rejects a certificate or its authority. */
     private static final String REFUSED = "Received fatal alert: .*(certificate|unknown_ca).*";
 
     private final SSLContext keys;
@@ -34,8 +37,8 @@ final class ControlProbe {
     private final Duration refusal;
 
     /**
-     * @param patience for a connection, and as long again for its encryption
-     * @param refusal how long a control node may take to refuse this machine's certificate
+     * @param patience the connect timeout, which also applies separately to the TLS handshake
+     * @param refusal how long to wait for the control node to reject this machine's certificate
      */
     ControlProbe(SSLContext keys, Duration patience, Duration refusal) {
         this.keys = keys;
@@ -64,7 +67,10 @@ final class ControlProbe {
         }
     }
 
-    /** A node that refuses a certificate may close while the handshake is still being sent: what is read then tells why. */
+    /**
+     * A socket that ignores write errors. A node that rejects a certificate may close the connection while the
+     * handshake is still being sent, and only the next read reveals the reason.
+     */
     private static final class ReadingOn extends Socket {
         @Override
         public OutputStream getOutputStream() throws IOException {
@@ -74,14 +80,14 @@ final class ControlProbe {
                     try {
                         out.write(bytes, from, length);
                     } catch (SocketException closed) {
-                        // the next read finds the other end's last words, or that it has closed
+                        // The next read returns the peer's TLS alert or the end of the stream.
                     }
                 }
             };
         }
     }
 
-    /** Address of this machine from which it would go there; sends nothing. */
+    /** Returns the local address of the route to {@code to}. Sends no packet. */
     private static String from(InetSocketAddress to) {
         try (DatagramChannel way = DatagramChannel.open()) {
             way.connect(to);
@@ -110,7 +116,10 @@ final class ControlProbe {
         }
     }
 
-    /** The other end looks at our certificate after the handshake has ended here, and says nothing where it takes it. */
+    /**
+     * Waits for a possible rejection. The server checks the client certificate after the client's handshake has
+     * finished, and sends nothing if it accepts the certificate.
+     */
     private ControlTry letIn(SSLSocket secured, ControlTry reached) throws IOException {
         secured.setSoTimeout((int) refusal.toMillis());
         try {

@@ -1,32 +1,32 @@
 package org.steelworks.ops.admin.doctor;
 
 /**
- * How it went to reach a control node.
+ * The result of probing a control node.
  *
- * @param from address of this machine
- * @param host of the control node
- * @param port of its control link
- * @param detail what the network or TLS said; may be empty
+ * @param from the address of this machine
+ * @param host the control node's host
+ * @param port the port of its control link
+ * @param detail the network or TLS error message, possibly empty
  */
 record ControlTry(String from, String host, int port, Reach reach, String detail) {
-    /** How far it got. */
+    /** How far the connection attempt got. */
     enum Reach {
-        /** Both ends took the other's certificate. */
+        /** Both ends accepted each other's certificate. */
         LET_IN,
-        /** Its name has no address here. */
+        /** The host name cannot be resolved. */
         NO_ADDRESS,
         NO_WAY,
-        /** No answer at all. */
+        /** The connection attempt timed out. */
         SILENT,
         NOTHING_LISTENS,
-        /** A connection, and then no answer, or none that is TLS. */
+        /** TCP connected, but the server did not reply with TLS. */
         NO_TLS,
         OTHER_AUTHORITY,
-        /** A certificate of the right authority for another address. */
+        /** The server's certificate has the right authority, but is for another address. */
         OTHER_HOST,
-        /** Its certificate is not valid at the time of this machine's clock. */
+        /** The server's certificate is expired or not yet valid according to the local clock. */
         OUT_OF_TIME,
-        /** It does not take this machine's certificate. */
+        /** The server rejects this machine's certificate. */
         NOT_LET_IN
     }
 

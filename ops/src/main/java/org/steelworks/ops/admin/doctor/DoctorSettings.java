@@ -4,7 +4,7 @@ import com.typesafe.config.ConfigFactory;
 import org.steelworks.core.aeron.AeronSettings;
 import org.steelworks.ops.admin.join.LocalSettings;
 
-/** {@code steel.aeron} as a node of this machine would have it. */
+/** Resolves the {@code steel.aeron} settings that a node on this machine would use. */
 final class DoctorSettings {
     private DoctorSettings() {}
 

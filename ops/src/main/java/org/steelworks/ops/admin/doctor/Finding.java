@@ -5,23 +5,22 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.util.Locale;
 
 /**
- * What a check found.
+ * The result of one check.
  *
- * @param item what was looked at
- * @param found for people
- * @param advice what to do; empty where all is well
+ * @param item the name of the checked item
+ * @param found a human-readable description of the result
+ * @param advice how to fix the problem, or empty if there is none
  */
 public record Finding(String item, State state, String found, String advice) {
-    /** How bad it is. */
+    /** The severity of a finding. */
     public enum State {
         OK,
-        /** Works, with a limit. */
+        /** Usable, with a limitation. */
         WARNING,
-        /** Nothing runs without it. */
+        /** A requirement is not met. */
         MISSING
     }
 
-    /** All is well. */
     public static Finding ok(String item, String found) {
         return new Finding(item, State.OK, found, "");
     }
@@ -34,7 +33,7 @@ public record Finding(String item, State state, String found, String advice) {
         return new Finding(item, State.MISSING, found, advice);
     }
 
-    /** As {@code --json} prints it. */
+    /** Returns the form that {@code --json} prints. */
     public ObjectNode json() {
         return JsonNodeFactory.instance
                 .objectNode()

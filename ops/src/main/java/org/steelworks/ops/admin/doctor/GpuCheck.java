@@ -50,7 +50,7 @@ public final class GpuCheck {
     /**
      * Runs all checks, and returns their report.
      *
-     * @param listener gets each finding at once, on another thread
+     * @param listener receives each finding immediately, on another thread
      */
     public static ObjectNode run(Consumer<Finding> listener) {
         GpuCheck check = new GpuCheck(listener);
@@ -98,7 +98,10 @@ public final class GpuCheck {
         speed(gpu, fastest);
     }
 
-    /** Gradients lie in mapped files of /dev/shm, which not every driver, kernel and container can lock. */
+    /**
+     * Checks that shared memory can be pinned. Gradients live in mapped files in /dev/shm, and some drivers, kernels
+     * and containers cannot page-lock those.
+     */
     private static Finding pinning() {
         String advice =
                 "copies of gradients will be slow: run ulimit -l unlimited, or give a container --ulimit memlock=-1";
@@ -140,7 +143,7 @@ public final class GpuCheck {
         }
     }
 
-    /** With the largest micro-batch that fits, up to Steel-LLM's. */
+    /** Measures training throughput with the largest micro-batch that fits, up to Steel-LLM's. */
     private void speed(KernelLibrary gpu, TrainSpec.Precision precision) {
         double peak = GemmRate.measure(gpu, precision, System::nanoTime);
         ObjectNode speed = report.putObject("speed").put("precision", precision.key());

@@ -28,7 +28,7 @@ import org.steelworks.ops.admin.join.LocalSettings;
 import org.steelworks.ops.admin.join.LoopbackRule;
 import org.steelworks.ops.admin.join.RegistryService;
 
-/** Looks at a machine that is about to join a cluster with a file. Blocks, at most some 11 s for each control node. */
+/** Checks whether this machine can join a cluster. Blocks for up to about 11 s per control node. */
 public final class JoinCheck {
     private static final Duration PATIENCE = Duration.ofSeconds(5);
     private static final Duration REFUSAL = Duration.ofSeconds(1);
@@ -36,10 +36,10 @@ public final class JoinCheck {
     private JoinCheck() {}
 
     /**
-     * Runs the checks.
+     * Runs the checks for a join file.
      *
-     * @param workers that the node would have
-     * @param local settings that the node would add to those of the file
+     * @param workers the number of workers that the node would run
+     * @param local the settings that the node would add to those of the join file
      */
     public static List<Finding> of(JoinBundle bundle, int workers, LocalSettings local, Clock clock)
             throws IOException {
@@ -51,7 +51,7 @@ public final class JoinCheck {
                 local.bind().isEmpty() ? bundle.loopback() : Optional.empty(),
                 controls(bundle, new ControlProbe(keys.context(), PATIENCE, REFUSAL)));
         List<Finding> findings = new ArrayList<>(JoinRule.findings(bundle.node(), bundle.host(), facts));
-        // only a control node that is up and of this cluster can be asked
+        // The registry can only be queried if a control node of this cluster is running.
         if (!bundle.roles().contains("control")
                 && facts.controls().stream()
                         .anyMatch(control -> control.reach() == ControlTry.Reach.LET_IN
@@ -61,7 +61,7 @@ public final class JoinCheck {
         return findings;
     }
 
-    /** The same for a machine with an invitation. Spends no use and writes no file. */
+    /** Runs the checks for an invitation. Does not consume a use of the invitation, and writes no file. */
     public static List<Finding> of(
             Invitation invitation, Applicant applicant, int workers, LocalSettings local, Clock clock)
             throws IOException {
@@ -146,11 +146,11 @@ public final class JoinCheck {
 
     private static List<JoinFacts.Port> ports(Candidate node, String listens, HostPlace place)
             throws UnknownHostException {
-        // at another machine's address nobody can listen, which says nothing of the port
+        // Binding to another machine's address always fails, so test the port on the wildcard address in that case.
         InetAddress at = place.here() ? InetAddress.getByName(listens) : new InetSocketAddress(0).getAddress();
         List<JoinFacts.Port> ports = new ArrayList<>();
         ports.add(new JoinFacts.Port(false, node.port(), tcp(new InetSocketAddress(at, node.port()))));
-        // 0 stands for free ports
+        // Port 0 means that the node picks free ports.
         int last = node.dataPort() == 0 ? 0 : node.dataPort() + node.workers();
         for (int port = node.dataPort(); port <= last; port++) {
             ports.add(new JoinFacts.Port(true, port, udp(new InetSocketAddress(at, port))));

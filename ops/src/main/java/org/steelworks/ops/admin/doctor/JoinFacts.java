@@ -8,21 +8,21 @@ import org.steelworks.ops.admin.join.HostPlace;
 import org.steelworks.ops.admin.join.LoopbackRule;
 
 /**
- * What {@link JoinRule} decides on: a machine that is about to join, as it is now.
+ * The input of {@link JoinRule}: the current state of a machine that is about to join.
  *
- * @param now by the machine's clock
- * @param validFrom beginning of the file's certificate, some time before it was made
- * @param issued when the file was made, by the clock of the machine that made it
- * @param expires end of the file's certificate
- * @param place whether the file is for this machine
- * @param bind the local address that the node listens at; empty for the host of the file
- * @param loopback what is wrong if its host resolves to a loopback address
- * @param ports those that the node would listen at
- * @param controls the ways to the control nodes; none where this machine is the control node
- * @param mtu largest packet of the network interface, bytes; 0 where it is not known
- * @param needs what the data plane takes
- * @param sharedFree bytes free in {@code needs.sharedFolder()}; -1 where there is no such folder
- * @param socketBuffer bytes that the kernel gives a UDP socket of those asked for
+ * @param now the time on this machine's clock
+ * @param validFrom the start of the certificate's validity, which is earlier than {@code issued}
+ * @param issued when the join file was created, on the issuing machine's clock
+ * @param expires the end of the certificate's validity
+ * @param place whether the join file's host is this machine
+ * @param bind the local address to listen on, or empty for the join file's host
+ * @param loopback the problem, if the host resolves to a loopback address
+ * @param ports the ports that the node would listen on
+ * @param controls the probe results of the control nodes, excluding this machine
+ * @param mtu the network interface's MTU in bytes, or 0 if unknown
+ * @param needs the requirements of the data plane
+ * @param sharedFree the free bytes in {@code needs.sharedFolder()}, or -1 if the folder does not exist
+ * @param socketBuffer the UDP socket buffer size that the kernel grants, in bytes
  */
 record JoinFacts(
         Instant now,
@@ -46,18 +46,18 @@ record JoinFacts(
     /**
      * A port of this machine.
      *
-     * @param udp else TCP
-     * @param failure why nobody can listen there; empty where it is free
+     * @param udp true for UDP, false for TCP
+     * @param failure the bind error, or empty if the port is free
      */
     record Port(boolean udp, int number, String failure) {}
 
     /**
-     * Of the data plane.
+     * The requirements of the data plane.
      *
-     * @param datagram longest one, bytes
-     * @param sharedFolder in memory
-     * @param sharedBytes without which the node does not start
-     * @param socketBuffer asked of the kernel
+     * @param datagram the maximum datagram size in bytes
+     * @param sharedFolder the memory-backed folder for streams
+     * @param sharedBytes the shared memory that the node needs to start
+     * @param socketBuffer the socket buffer size to request from the kernel, in bytes
      */
     record Needs(int datagram, Path sharedFolder, long sharedBytes, int socketBuffer) {}
 }

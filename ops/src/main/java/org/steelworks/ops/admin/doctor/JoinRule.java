@@ -11,12 +11,12 @@ import org.steelworks.ops.admin.join.HostPlace;
 import org.steelworks.ops.admin.join.LoopbackRule;
 import org.steelworks.ops.platform.machine.ByteSize;
 
-/** Decides what will go wrong when a machine joins, and what to do about it. */
+/** Predicts the problems that a machine will have when it joins, with advice for each. */
 final class JoinRule {
-    /** Headers of IPv4 and UDP. */
+    /** The size of the IPv4 and UDP headers in bytes. */
     private static final int HEADERS = 28;
 
-    /** A clock that is further behind than this shows: nobody copies a file to another machine faster. */
+    /** How far the local time may precede the join file's creation time without a warning. */
     private static final Duration SLIGHT = Duration.ofSeconds(5);
 
     private static final String OTHER_PORTS =
@@ -25,8 +25,8 @@ final class JoinRule {
     private JoinRule() {}
 
     /**
-     * @param node name in the file
-     * @param host address in the file
+     * @param node the node name in the join file
+     * @param host the address in the join file
      */
     static List<Finding> findings(String node, String host, JoinFacts facts) {
         List<Finding> findings = new ArrayList<>();
@@ -49,9 +49,9 @@ final class JoinRule {
     }
 
     /**
-     * For a machine that has not enrolled yet.
+     * Returns the findings for a machine that has not enrolled yet.
      *
-     * @param invitation what the control node says about it
+     * @param invitation the result of checking the invitation with the control node
      */
     static List<Finding> findings(String host, Finding invitation, JoinFacts facts) {
         List<Finding> findings = new ArrayList<>(List.of(address(host, facts.bind(), facts.place()), invitation));
@@ -114,7 +114,7 @@ final class JoinRule {
                 : Finding.ok(item, "valid until " + facts.expires());
     }
 
-    /** Nobody tells a stranger the time, so the file's age is all that shows a wrong clock. */
+    /** Checks the clock against the join file's creation time, because a non-member cannot get the cluster's time. */
     private static Finding clock(JoinFacts facts) {
         Duration behind = Duration.between(facts.now(), facts.issued());
         String says = "it is " + seconds(facts.now()) + " here";

@@ -21,7 +21,7 @@ import org.steelworks.ops.platform.machine.ByteSize;
 import org.steelworks.ops.platform.machine.CudaDevices;
 import org.steelworks.ops.platform.machine.MachineFacts;
 
-/** The checks of {@code steel doctor}. Each says what it found; what is wrong comes with the advice. */
+/** The checks of {@code steel doctor}. Each returns a {@link Finding}, with advice if there is a problem. */
 public final class MachineCheck {
     private static final int NEWEST_TESTED_JAVA = 25;
 
@@ -46,7 +46,7 @@ public final class MachineCheck {
         return findings;
     }
 
-    /** What a machine needs that only computes. */
+    /** Runs only the checks that apply to a worker machine. */
     public static List<Finding> worker() throws IOException {
         MachineFacts machine = MachineFacts.read();
         List<Finding> findings = new ArrayList<>();
@@ -106,7 +106,7 @@ public final class MachineCheck {
                 : new Finding(item, Finding.State.WARNING, found, advice);
     }
 
-    /** Native libraries are unpacked once into a folder of the user. */
+    /** Checks the space in the user's folder into which native libraries are unpacked on first use. */
     private static Finding temporary() throws IOException {
         String home = System.getenv().getOrDefault("DJL_CACHE_DIR", System.getProperty("user.home"));
         return space("disk home", Path.of(home), GIB, "libtorch is unpacked there: free 1 GiB, or set DJL_CACHE_DIR");
@@ -161,7 +161,7 @@ public final class MachineCheck {
         }
     }
 
-    /** What the innermost cause says: those around it name the class that could not be loaded. */
+    /** Returns the message of the root cause. The wrapping exceptions only name the class that could not be loaded. */
     static String rootCause(Throwable failure) {
         Throwable innermost = failure;
         while (innermost.getCause() != null) {
@@ -182,7 +182,7 @@ public final class MachineCheck {
         }
     }
 
-    /** Where there can be one, it is made and tried. */
+    /** Checks that the Python sandbox can be created and used. */
     private static Finding sandbox() {
         try {
             PythonSandbox.open();

@@ -1,2 +1,2 @@
-/** What {@code steel doctor} finds: whether a machine can do the work, and whether it can join a cluster. */
+/** The checks of {@code steel doctor}: whether a machine can run jobs, and whether it can join a cluster. */
 package org.steelworks.ops.admin.doctor;

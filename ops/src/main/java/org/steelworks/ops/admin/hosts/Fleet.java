@@ -14,11 +14,14 @@ import java.util.concurrent.Future;
 import java.util.function.Consumer;
 import org.steelworks.core.io.Daemons;
 
-/** The machines of an inventory, looked at together and changed one after another. Blocks. */
+/**
+ * Manages the machines of an inventory over ssh. Checks run in parallel, and changes run on one machine at a time.
+ * Blocking.
+ */
 public record Fleet(Inventory inventory) {
     private static final int AT_ONCE = 16;
 
-    /** Begins a script whose last line of output, on either stream, tells how it ended. */
+    /** A script prefix that merges stderr into stdout, so that the last line of output describes the outcome. */
     private static final String WITH_ERRORS = "exec 2>&1\n";
 
     private static final String CHECK =
@@ -31,7 +34,10 @@ public record Fleet(Inventory inventory) {
                 | sed 's/{"item":"//; s/","state":"missing","found":"/: /; s/"$//' || true
             """;
 
-    /** The old release stays, also where the new one is another build of the same name, and its link is put back where the new one does not start. */
+    /**
+     * The upgrade script. It keeps the old release, even if the new one is another build with the same name, and
+     * restores the old link if the new release does not start.
+     */
     private static final String UPGRADE =
             """
             cd "$dir"
@@ -93,7 +99,7 @@ public record Fleet(Inventory inventory) {
         return variables;
     }
 
-    /** What each machine has and lacks, by its name. */
+    /** Runs the check script on each machine, and returns the results by host name. */
     public Map<String, RemoteShell.Answer> check(Map<String, Inventory.Host> hosts)
             throws IOException, InterruptedException {
         ExecutorService threads = Executors.newFixedThreadPool(AT_ONCE, Daemons.named("steel-hosts"));
@@ -115,7 +121,7 @@ public record Fleet(Inventory inventory) {
         }
     }
 
-    /** Starts or ends the nodes, one after another; stops at the first that fails. */
+    /** Starts or stops the nodes one at a time. Returns false at the first failure. */
     public boolean turn(Map<String, Inventory.Host> hosts, boolean on, Consumer<String> progress) throws IOException {
         for (Map.Entry<String, Inventory.Host> host : hosts.entrySet()) {
             String script = on
@@ -132,11 +138,11 @@ public record Fleet(Inventory inventory) {
     }
 
     /**
-     * Brings a release to the machines, one after another, and starts it; stops at the first where it does not come up, after its old
-     * release was put back there.
+     * Installs and starts a release on one machine at a time. If a node does not come up, restores its old release and
+     * returns false without upgrading further machines.
      *
-     * @param release folder in the archive
-     * @param sha256 of the archive
+     * @param release the release's folder in the archive
+     * @param sha256 the checksum of the archive
      * @param wait how long a node may take to join
      */
     public boolean upgrade(

@@ -13,14 +13,15 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Machines that belong together.
+ * The machines of a cluster, and how to manage them over ssh.
  *
- * @param directory on each of them, where archives are unpacked; its link {@code current} is the one that runs
- * @param start shell command that starts the node
- * @param stop shell command that ends it, and returns once it has ended
- * @param running shell command that succeeds while it runs
- * @param ssh further options of ssh
- * @param hosts by name, in the order in which they are upgraded
+ * @param directory the folder on each machine into which releases are unpacked. Its link {@code current} points to the
+ *     active release.
+ * @param start the shell command that starts the node
+ * @param stop the shell command that stops the node and waits for it to exit
+ * @param running the shell command that succeeds if the node is running
+ * @param ssh extra ssh options
+ * @param hosts the hosts by name, in upgrade order
  */
 public record Inventory(
         String directory, String start, String stop, String running, List<String> ssh, Map<String, Host> hosts) {
@@ -29,7 +30,7 @@ public record Inventory(
     private static final String NAME = "[a-z0-9-]{1,64}";
     private static final long LARGEST = 1 << 20;
 
-    /** @param address as ssh takes it: HOST or USER@HOST */
+    /** @param address the ssh destination: HOST or USER@HOST */
     public record Host(String address) {}
 
     public Inventory {
@@ -42,9 +43,9 @@ public record Inventory(
     }
 
     /**
-     * Reads a file.
+     * Reads an inventory file.
      *
-     * @throws IOException that says what is wrong and where
+     * @throws IOException if the file is invalid, with the location and cause
      */
     public static Inventory read(Path file) throws IOException {
         if (!Files.isRegularFile(file) || Files.size(file) > LARGEST) {
@@ -78,10 +79,10 @@ public record Inventory(
     }
 
     /**
-     * Some of the hosts.
+     * Selects hosts by name.
      *
-     * @param names empty for all
-     * @throws IllegalArgumentException where there is none of a name
+     * @param names the host names, or empty for all hosts
+     * @throws IllegalArgumentException if a name is unknown
      */
     public Map<String, Host> chosen(List<String> names) {
         Map<String, Host> chosen = new LinkedHashMap<>(hosts);

@@ -6,25 +6,27 @@ import org.apache.pekko.cluster.typed.Cluster;
 import org.steelworks.core.node.JoinRefusals;
 
 /**
- * How far a node has come in joining its cluster.
+ * A node's progress in joining its cluster.
  *
- * @param detail for people
+ * @param detail a human-readable description
  */
 public record Readiness(State state, String detail) {
-    /** In the order of progress. */
+    /** The states, from least to most ready. */
     public enum State {
         /** No node answers. */
         ABSENT,
-        /** It runs, and is not a member. */
+        /** The node is running, but is not a member. */
         OUTSIDE,
-        /** A control node has answered and speaks another protocol; the node joins once that one is upgraded. */
+        /**
+         * A control node replied with a different protocol number. The node joins once that control node is upgraded.
+         */
         WAITING,
         MEMBER
     }
 
     static final Readiness ABSENT = new Readiness(State.ABSENT, "no node of this release answers");
 
-    /** Of a node of this process, by its present actor system and its name. */
+    /** Returns the readiness of a node in this process, given its current actor system and its name. */
     public static Readiness of(ActorSystem<?> system, String name) {
         boolean up = Cluster.get(system).selfMember().status().equals(MemberStatus.up());
         String refusal = JoinRefusals.reason(name);

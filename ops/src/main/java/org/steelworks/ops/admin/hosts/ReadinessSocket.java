@@ -27,8 +27,9 @@ import org.steelworks.core.io.Disk;
 import org.steelworks.ops.platform.version.ProductVersion;
 
 /**
- * A Unix socket on which a node tells every user of its machine its {@link Readiness}. The user who upgrades a machine usually
- * has neither a token nor access to the node's folder, and worker nodes have no HTTP server. The node reads nothing from it.
+ * A Unix socket on which a node reports its {@link Readiness} to any local user. The user who upgrades a machine
+ * usually has neither a token nor access to the node's folder, and worker nodes have no HTTP server. The node reads
+ * nothing from the socket.
  */
 public final class ReadinessSocket implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ReadinessSocket.class);
@@ -42,7 +43,7 @@ public final class ReadinessSocket implements AutoCloseable {
 
     private ReadinessSocket() throws IOException {}
 
-    /** Answers until it is closed. A node runs on, with a warning, where the socket cannot be made. */
+    /** Serves requests until closed. If the socket cannot be bound, only logs a warning. */
     public static ReadinessSocket open(Supplier<Readiness> readiness) throws IOException {
         ReadinessSocket socket = new ReadinessSocket();
         try {
@@ -74,7 +75,9 @@ public final class ReadinessSocket implements AutoCloseable {
         return ProductVersion.read().build() + " " + System.getProperty("steel.home", "") + "\n";
     }
 
-    /** The readiness of the node that runs this release on this machine; of several, the least ready. */
+    /**
+     * Returns the readiness of the local node that runs this release. If there are several, returns the least ready.
+     */
     public static Readiness ask() throws IOException {
         String release = release();
         List<Readiness> nodes = new ArrayList<>();
@@ -94,7 +97,7 @@ public final class ReadinessSocket implements AutoCloseable {
                 .findFirst();
     }
 
-    /** Empty if the node is gone or silent. */
+    /** Reads a node's reply. Returns an empty string if the node is gone or does not respond. */
     private static String answer(Path file) {
         try (SocketChannel node = connect(file);
                 Selector selector = Selector.open()) {
@@ -121,7 +124,7 @@ public final class ReadinessSocket implements AutoCloseable {
         }
     }
 
-    /** Removes the sockets of killed nodes, as far as this user may. */
+    /** Removes the sockets of killed nodes, if this user has permission. */
     private static void removeStale() throws IOException {
         for (Path file : sockets()) {
             try {

@@ -11,22 +11,24 @@ import java.util.List;
 import java.util.Map;
 import org.steelworks.core.io.ChildProcess;
 
-/** Runs shell scripts on a machine over ssh, as a person would: with the keys and settings of whoever asks. Blocks. */
+/** Runs shell scripts on a machine with the ssh client, using the current user's keys and settings. Blocking. */
 public final class RemoteShell {
     private static final int PATIENCE_MIN = 15;
-    /** Exit code of ssh for a failure of its own. */
+    /** The exit code when ssh itself fails. */
     private static final int SSH_FAILED = 255;
 
     private final List<String> options;
     private final Inventory.Host host;
 
-    /** How a script ended, and its standard output; the last lines of standard error where only they explain a failure. */
+    /**
+     * A script's exit code and standard output. If ssh failed, or the script failed without output, the text has the
+     * last lines of standard error instead.
+     */
     public record Answer(int exitCode, String text) {
         public boolean good() {
             return exitCode == 0;
         }
 
-        /** The last line, for people. */
         public String lastLine() {
             String[] lines = text.strip().split("\n");
             return lines[lines.length - 1];
@@ -41,13 +43,13 @@ public final class RemoteShell {
     /**
      * Runs a script.
      *
-     * @param variables that it has; their values are taken as they are
+     * @param variables the shell variables to define, with literal values
      */
     public Answer run(String script, Map<String, String> variables) throws IOException {
         return run(script, variables, Duration.ZERO);
     }
 
-    /** The same for a script that may wait so long in addition. */
+    /** Runs a script with the time limit extended by {@code waits}. */
     Answer run(String script, Map<String, String> variables, Duration waits) throws IOException {
         StringBuilder text = new StringBuilder("set -e\n");
         variables.forEach((name, value) ->
@@ -60,7 +62,7 @@ public final class RemoteShell {
         return "'" + value.replace("'", "'\\''") + "'";
     }
 
-    /** Copies a file to a path there. */
+    /** Copies a local file to a remote path. */
     public Answer copy(Path file, String target) throws IOException {
         return ssh("cat > " + quoted(target), PATIENCE_MIN, to -> Files.copy(file, to));
     }
@@ -79,7 +81,7 @@ public final class RemoteShell {
             try (OutputStream to = process.stdin()) {
                 input.writeTo(to);
             } catch (IOException e) {
-                // its exit code and output give the cause
+                // The exit code and output of ssh give the cause.
             }
             return answer(process, minutes);
         }

@@ -1,2 +1,2 @@
-/** Machines of a cluster as its operators reach them: over ssh, by a file that lists them. */
+/** Checks, starts, stops and upgrades the machines of an inventory file over ssh. */
 package org.steelworks.ops.admin.hosts;

@@ -12,9 +12,10 @@ import java.util.Locale;
 import java.util.Objects;
 
 /**
- * A machine that joins with an invitation. Null means the default, or what an earlier enrolment in the same folder used.
+ * A machine that joins with an invitation. A null component selects the default, or the value of an earlier enrolment
+ * in the same folder.
  *
- * @param bind the address to listen at; empty for the host
+ * @param bind the address to listen on, or empty to use the host
  */
 public record Applicant(String name, String host, Integer port, Integer dataPort, Path dir, String bind) {
     private static final Path KERNEL_HOST_NAME = Path.of("/proc/sys/kernel/hostname");
@@ -53,7 +54,9 @@ public record Applicant(String name, String host, Integer port, Integer dataPort
         throw new IOException("this machine has no route to a control node (" + failure + ")");
     }
 
-    /** Why other machines could not reach this one at a host, or empty. */
+    /**
+     * Returns why other machines could not reach this one at the address {@code at}, or an empty string if they can.
+     */
     String refusal(String at, List<String> control) throws IOException {
         String unusable = HostRule.refusal(at);
         if (!unusable.isEmpty()) {

@@ -15,17 +15,17 @@ import java.util.List;
 import org.steelworks.core.node.MachineCertificate;
 import org.steelworks.ops.admin.join.Certificates.Issuer;
 
-/** The private authority of a cluster: whoever has a certificate that it signed is a full member. */
+/** A cluster's private certificate authority. Any holder of a certificate that it signed is a full member. */
 public final class Authority {
-    /** Beside the authority: where the control nodes are that further machines join, one a line. */
+    /** The file in the authority's folder that lists the addresses of the control nodes, one per line. */
     public static final String CONTROL_FILE = "control";
 
-    /** Within a folder of an authority. */
+    /** The key store in the authority's folder. */
     static final String KEY_FILE = "authority.p12";
 
     private static final String PASSWORD_FILE = "authority.password";
     private static final String DATA_KEY_FILE = "data.key";
-    /** Names in key stores: of the authority, and of a machine's key. */
+    /** Key store aliases for the authority and for a machine's key. */
     static final String CA = "authority";
 
     static final String NODE = "node";
@@ -41,15 +41,15 @@ public final class Authority {
     }
 
     /**
-     * What a node needs to be a member.
+     * The credentials of a node.
      *
-     * @param keyStore PKCS12 with its key and certificate
-     * @param trustStore PKCS12 with the authority's certificate
-     * @param password of both
-     * @param dataKey secret of what goes between machines beside the control link
+     * @param keyStore a PKCS12 store with the node's key and certificate
+     * @param trustStore a PKCS12 store with the authority's certificate
+     * @param password the password of both stores
+     * @param dataKey the secret that protects traffic between machines outside the control link
      */
     record Identity(byte[] keyStore, byte[] trustStore, String password, String dataKey, Instant expires) {
-        /** @param chain from the machine's certificate to the root */
+        /** @param chain the certificate chain, from the machine to the root */
         static Identity of(PrivateKey key, String dataKey, X509Certificate... chain)
                 throws GeneralSecurityException, IOException {
             String password = Certificates.secret();
@@ -62,7 +62,10 @@ public final class Authority {
         }
     }
 
-    /** Makes an authority, and refuses where there is one: nodes of the old one could not speak with new ones. */
+    /**
+     * Creates an authority. Fails if the folder already has one, because nodes of the old authority could not connect
+     * to nodes of the new one.
+     */
     public static Authority create(Path folder) throws IOException {
         Path file = folder.resolve(KEY_FILE);
         if (Files.exists(file)) {
@@ -79,7 +82,7 @@ public final class Authority {
             Secrets.write(folder.resolve(PASSWORD_FILE), password.getBytes(UTF_8));
             String dataKey = Certificates.secret();
             storeDataKey(folder, dataKey);
-            // last: with it there is an authority
+            // Write the key store last, because its presence marks the authority as complete.
             Secrets.write(file, Certificates.keyStore(CA, pair.getPrivate(), password, own));
             return new Authority(pair.getPrivate(), own, dataKey);
         } catch (GeneralSecurityException e) {
@@ -126,7 +129,7 @@ public final class Authority {
         }
     }
 
-    /** Whether this authority made the file, before or after a renewal. */
+    /** Whether this authority issued the join file, before or after a renewal. */
     boolean issued(JoinBundle bundle) throws IOException {
         return JoinKeys.of(bundle).root().getPublicKey().equals(certificate.getPublicKey());
     }

@@ -9,7 +9,10 @@ public final class BindAddress {
 
     private BindAddress() {}
 
-    /** Why it cannot, or empty. An empty address is the default and always can. */
+    /**
+     * Returns why a node cannot listen on the address, or an empty string if it can. An empty address selects the
+     * default and is always valid.
+     */
     public static String refusal(String bind) throws SocketException {
         if (bind.isEmpty() || bind.equals(ALL)) {
             return "";

@@ -49,7 +49,7 @@ final class Certificates {
 
     private Certificates() {}
 
-    /** Who signs a certificate. */
+    /** The name and keys of a certificate's signer. */
     record Issuer(X500Name name, KeyPair keys) {
         static Issuer of(X509Certificate certificate, PrivateKey key) {
             return new Issuer(
@@ -192,7 +192,7 @@ final class Certificates {
         return store;
     }
 
-    /** 32 random characters. */
+    /** Generates a secret of 32 random URL-safe characters. */
     static String secret() {
         byte[] random = new byte[SECRET_BYTES];
         RANDOM.nextBytes(random);

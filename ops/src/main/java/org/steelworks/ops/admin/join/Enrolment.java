@@ -21,12 +21,15 @@ import org.steelworks.ops.admin.join.RegistryProtocol.Enrol;
 import org.steelworks.ops.admin.join.RegistryProtocol.Enrolled;
 import org.steelworks.ops.admin.join.RegistryProtocol.Usable;
 
-/** Turns an invitation into the join file of this machine, which stays in the node's folder. Blocks. */
+/** Exchanges an invitation for this machine's join file, and stores that in the node's folder. Blocking. */
 public final class Enrolment {
-    /** In the node's folder. */
+    /** The name of the join file in the node's folder. */
     public static final String FILE = "enrolled" + JoinBundle.ENDING;
 
-    /** The key of a request whose answer has not arrived. A retry sends the same key, and so spends no second use. */
+    /**
+     * Holds the key pair of a request that has no reply yet. A retry sends the same key, so it does not consume another
+     * use of the invitation.
+     */
     static final String PENDING_FILE = "enrolment.key";
 
     private static final int PORT = 7701;
@@ -49,7 +52,7 @@ public final class Enrolment {
     private record PendingKey(byte[] publicKey, byte[] privateKey) {}
 
     /**
-     * Settles name, address and ports, and changes nothing.
+     * Determines the node's name, address and ports, without changing anything.
      *
      * @throws IOException if they cannot be used
      */
@@ -97,7 +100,10 @@ public final class Enrolment {
         return stored;
     }
 
-    /** Empty also if no control node answers: the node then learns it later. */
+    /**
+     * Returns why the stored enrolment is revoked, or an empty string if it is not. Also returns an empty string if no
+     * control node responds, in which case the running node detects the revocation later.
+     */
     private static String revocation(JoinBundle stored) {
         try {
             return RegistryService.revocation(stored);
@@ -129,7 +135,7 @@ public final class Enrolment {
                 .map(bundle -> bundle.withPorts(port, dataPort));
     }
 
-    /** Whether the machine holds a key for which a use may be spent already. */
+    /** Whether the machine has a key that may already have consumed a use of the invitation. */
     public boolean hasKey() {
         return earlier != null || Files.exists(folder.resolve(PENDING_FILE));
     }
@@ -140,7 +146,7 @@ public final class Enrolment {
      * @return the uses that are left
      */
     public int check() throws IOException {
-        // needs no control node
+        // Run the checks that need no control node first.
         String refusal = EnrolmentRule.refusal(Registry.EMPTY, invitation.terms(), name, Set.of(), Instant.now());
         if (!refusal.isEmpty()) {
             throw new Refusal(revoked.isEmpty() ? refusal : revoked + "; " + refusal);
@@ -148,7 +154,10 @@ public final class Enrolment {
         return client.ask(new Check(invitation, name, host), Usable.class).usesLeft();
     }
 
-    /** The machine's join file. Enrols unless the folder has one; a refusal leaves no file. */
+    /**
+     * Returns the machine's join file, enrolling first unless the folder has a valid one. A refused enrolment leaves no
+     * new file.
+     */
     public JoinBundle complete() throws IOException {
         JoinBundle bundle = existing().orElse(null);
         if (bundle == null) {

@@ -5,7 +5,7 @@ import java.util.Set;
 
 /** Decides whether an invitation lets a new machine enrol under a name. */
 public final class EnrolmentRule {
-    /** What the name of a machine matches. */
+    /** The regular expression for machine names. */
     public static final String NAME = "[a-z0-9-]{1,64}";
 
     private static final String NEW_ONE = ": make a new one with steel cert invite";
@@ -13,9 +13,9 @@ public final class EnrolmentRule {
     private EnrolmentRule() {}
 
     /**
-     * Why it does not, or empty.
+     * Returns why the machine may not enrol, or an empty string if it may.
      *
-     * @param members names of the cluster's members
+     * @param members the names of the cluster's members
      */
     static String refusal(Registry registry, Invitation.Terms terms, String name, Set<String> members, Instant now) {
         String invitation = "the invitation " + terms.id();

@@ -7,15 +7,15 @@ import java.net.UnknownHostException;
 import java.util.List;
 
 /**
- * Whether a host is this machine.
+ * The result of resolving a host and comparing it with this machine's addresses.
  *
- * @param known whether it has an address
- * @param here whether that is one of this machine's
- * @param loopback whether that is a loopback address, which no other machine reaches
- * @param own addresses at which others may reach this machine
+ * @param known whether the host resolves to an address
+ * @param here whether that address belongs to this machine
+ * @param loopback whether it is a loopback address, which other machines cannot reach
+ * @param own the addresses at which other machines may reach this one
  */
 public record HostPlace(boolean known, boolean here, boolean loopback, List<String> own) {
-    /** Looks it up. */
+    /** Resolves a host name or address. */
     public static HostPlace of(String host) throws SocketException {
         List<String> own = NetworkInterface.networkInterfaces()
                 .flatMap(NetworkInterface::inetAddresses)
@@ -32,7 +32,7 @@ public record HostPlace(boolean known, boolean here, boolean loopback, List<Stri
         }
     }
 
-    /** This machine's addresses for people. */
+    /** Formats this machine's addresses for a message. */
     public String ownText() {
         return own.isEmpty() ? "no address" : String.join(", ", own);
     }

@@ -6,7 +6,7 @@ import org.bouncycastle.util.IPAddress;
 public final class HostRule {
     private HostRule() {}
 
-    /** Why it cannot, or empty. */
+    /** Returns why the host is invalid, or an empty string if it is valid. */
     public static String refusal(String host) {
         if (host.startsWith("[") || host.indexOf(':') != host.lastIndexOf(':')) {
             return "'" + host

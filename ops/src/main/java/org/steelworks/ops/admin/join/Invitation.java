@@ -27,7 +27,7 @@ import java.util.UUID;
 public record Invitation(int format, List<String> control, byte[] authority, String invitation, byte[] signature) {
     public static final String ENDING = ".invite";
 
-    /** What the id of an invitation matches. */
+    /** The regular expression for invitation ids. */
     public static final String ID = "[0-9a-f]{12}";
 
     private static final int FORMAT = 1;
@@ -35,9 +35,9 @@ public record Invitation(int format, List<String> control, byte[] authority, Str
     private static final int ID_LENGTH = 13;
 
     /**
-     * What an invitation grants.
+     * The terms of an invitation.
      *
-     * @param reserved names of the machines that had a join file when it was made
+     * @param reserved the names of the machines that had a join file when the invitation was issued
      */
     public record Terms(
             String id, int uses, Instant made, Instant expires, List<String> roles, List<String> reserved) {}

@@ -13,13 +13,14 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * What several control nodes have in common: the database of the jobs, and the folder of their runs.
+ * The storage that several control nodes share: the job database and the folder of runs.
  *
- * @param url JDBC URL
- * @param user empty where the URL names one
- * @param password maybe empty
- * @param dir absolute folder, under the same path on each of them
- * @param copies whether that is each one's own, with copies of the others' runs
+ * @param url the JDBC URL
+ * @param user the database user, or empty if the URL names one
+ * @param password the database password, possibly empty
+ * @param dir the absolute path of the folder, which is the same on all control nodes
+ * @param copies true if each control node has a local folder with copies of the others' runs, false if the folder is
+ *     shared
  */
 public record JobStorage(
         String url,
@@ -33,10 +34,10 @@ public record JobStorage(
             Pattern.compile("(?<user>[^:@]*)(?::(?<password>[^@]*))?@(?<hosts>" + HOST + "(?:," + HOST + ")*)");
 
     /**
-     * Reads a database's address as {@code psql} takes it, or a JDBC URL.
+     * Parses a {@code psql} connection URI or a JDBC URL.
      *
-     * @param password where the address has none; maybe empty
-     * @throws IllegalArgumentException that says what is wrong and how it must look
+     * @param password the password to use if the address has none, possibly empty
+     * @throws IllegalArgumentException if the address or folder is invalid. The message gives the expected form.
      */
     public static JobStorage of(String database, String password, Path dir, boolean copies) {
         if (!dir.isAbsolute()) {
@@ -71,7 +72,10 @@ public record JobStorage(
                 copies);
     }
 
-    /** The parameters for the JDBC driver, which ignores {@code target_session_attrs}. Jobs need a server that takes writes. */
+    /**
+     * Translates the query parameters for the JDBC driver, which ignores {@code target_session_attrs}. Jobs need a
+     * writable server.
+     */
     private static String query(String raw, boolean severalHosts) {
         List<String> parameters = new ArrayList<>();
         boolean primary = severalHosts;
@@ -91,18 +95,18 @@ public record JobStorage(
         return parameters.isEmpty() ? "" : "?" + String.join("&", parameters);
     }
 
-    /** Decodes percent escapes; a plus sign stays one. */
+    /** Decodes percent escapes, and keeps plus signs. */
     private static String decoded(String raw) {
         return URLDecoder.decode(raw.replace("+", "%2B"), StandardCharsets.UTF_8);
     }
 
-    /** Without the address itself, which may have a password. */
+    /** The message omits the address, because it may contain a password. */
     private static IllegalArgumentException refused(String why) {
         return new IllegalArgumentException(
                 "the address of the database " + why + "; the format is postgresql://USER:PASSWORD@HOST:5432/DATABASE");
     }
 
-    /** Without its secrets. */
+    /** Omits secrets. */
     @Override
     public String toString() {
         return "jobs in " + dir;

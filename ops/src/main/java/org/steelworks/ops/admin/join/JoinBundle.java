@@ -19,18 +19,21 @@ import java.util.stream.Collectors;
 import org.steelworks.core.node.Revocations;
 
 /**
- * All that a machine needs to be a node of a cluster, in one file. Whoever has it can join in the machine's name.
+ * A join file: everything that a machine needs to become a node of a cluster. Anyone who has the file can join under
+ * the machine's name.
  *
- * @param format of this file, 1
- * @param node name of the machine
- * @param host address at which the others reach it
- * @param port of its control link
- * @param dataPort first of its UDP ports
- * @param roles of its membership
+ * @param format the file format version, 1
+ * @param node the machine's name
+ * @param host the address at which other machines reach it
+ * @param port the port of its control link
+ * @param dataPort its first UDP port
+ * @param roles its cluster roles
  * @param control {@code host:port} of the control nodes
- * @param expires end of the certificate
- * @param jobs what it shares with other control nodes; null where it is the only one, or none
- * @param enrolmentKey PKCS12 with the key that signs invited machines' certificates; null except on control nodes
+ * @param expires when the certificate expires
+ * @param jobs the storage shared with other control nodes, or null if this is the only control node or not a control
+ *     node
+ * @param enrolmentKey a PKCS12 store with the key that signs invited machines' certificates. Null except on control
+ *     nodes.
  */
 public record JoinBundle(
         int format,
@@ -47,29 +50,29 @@ public record JoinBundle(
         String dataKey,
         @JsonInclude(JsonInclude.Include.NON_NULL) JobStorage jobs,
         @JsonInclude(JsonInclude.Include.NON_NULL) byte[] enrolmentKey) {
-    /** In the node's folder: the authority's certificate, for whoever talks to the cluster by HTTPS. */
+    /** The file in the node's folder with the authority's certificate, for HTTPS clients. */
     public static final String AUTHORITY_FILE = "ca.pem";
 
-    /** How names of such files end. */
+    /** The file extension of join files. */
     public static final String ENDING = ".join";
 
-    /** In the node's folder: the data keys, one per line. */
+    /** The file in the node's folder with the data keys, one per line. */
     static final String DATA_KEY_FILE = "data.key";
 
     private static final int FORMAT = 1;
-    /** Largest file that is read as one. */
+    /** The maximum size of a join file. */
     private static final long MOST_BYTES = 1 << 20;
 
-    /** Without its secrets. */
+    /** Omits secrets. */
     @Override
     public String toString() {
         return "file of " + node + " at " + host + ":" + port;
     }
 
     /**
-     * A new machine of an authority's cluster.
+     * Issues a join file for a new machine.
      *
-     * @param jobs what control nodes share, or null
+     * @param jobs the storage shared by the control nodes, or null
      */
     public static JoinBundle issue(
             Authority authority,
@@ -99,7 +102,7 @@ public record JoinBundle(
                 roles.contains("control") ? authority.enrolmentAuthority(node, identity.password()) : null);
     }
 
-    /** The file of a machine that has enrolled; its ports are free ones. */
+    /** Creates the join file of an enrolled machine. Both ports are 0, which selects free ports. */
     static JoinBundle enrolled(
             Authority.Identity identity, String node, String host, List<String> roles, List<String> control) {
         return new JoinBundle(
@@ -163,9 +166,9 @@ public record JoinBundle(
     }
 
     /**
-     * Why this machine cannot be the node that the file is for, or empty.
+     * Returns why this machine cannot use the join file, or an empty string if it can.
      *
-     * @param bind the address that it would listen at; empty for the file's host
+     * @param bind the address to listen on, or empty for the file's host
      */
     public String refusal(Instant now, String bind) throws IOException {
         if (now.isAfter(expires)) {
@@ -177,7 +180,7 @@ public record JoinBundle(
             return "its host " + unusable + " (steel cert, option --host)";
         }
         if (!bind.isEmpty()) {
-            // the host only has to lead here from other machines
+            // With a bind address, the host need not be local. It only has to route here from other machines.
             return "";
         }
         HostPlace place = HostPlace.of(host);
@@ -195,7 +198,7 @@ public record JoinBundle(
                 .orElse("");
     }
 
-    /** What is wrong if the host resolves to a loopback address on this machine. */
+    /** Returns the problem, if any, caused by the host resolving to a loopback address on this machine. */
     public Optional<LoopbackRule.Problem> loopback() throws IOException {
         return loopback(host, control);
     }
@@ -213,9 +216,10 @@ public record JoinBundle(
     }
 
     /**
-     * The same.
+     * Writes the keys, secrets and {@code node.conf} into the node's folder.
      *
-     * @param https whether API and dashboard answer other machines, too
+     * @param https whether to serve the API and the dashboard to other machines over HTTPS
+     * @return the path of {@code node.conf}
      */
     public Path unpack(Path dir, int workers, boolean https) throws IOException {
         Path folder = dir.toAbsolutePath().normalize();

@@ -15,7 +15,7 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
 import org.steelworks.core.node.MachineCertificate;
 
-/** The key of a machine that joins, and whom it trusts. */
+/** The key, certificate and trusted authority from a join file. */
 public final class JoinKeys {
     private static final String ALGORITHM = "PKIX";
     private static final int LINE = 64;
@@ -32,7 +32,7 @@ public final class JoinKeys {
         this.context = context;
     }
 
-    /** @throws IOException where the file's keys cannot be read */
+    /** @throws IOException if the join file's keys cannot be read */
     public static JoinKeys of(JoinBundle bundle) throws IOException {
         try {
             char[] password = bundle.password().toCharArray();
@@ -51,7 +51,7 @@ public final class JoinKeys {
         }
     }
 
-    /** For a machine that has no certificate yet. */
+    /** Creates a TLS context for a machine that has no certificate yet. */
     static SSLContext anonymous(X509Certificate authority) throws GeneralSecurityException, IOException {
         return context(new KeyManager[0], authority);
     }
@@ -65,7 +65,7 @@ public final class JoinKeys {
         return context;
     }
 
-    /** Beginning of the certificate. */
+    /** The start of the certificate's validity. */
     public Instant validFrom() {
         return certificate.getNotBefore().toInstant();
     }
@@ -75,7 +75,7 @@ public final class JoinKeys {
         return validFrom().plus(MachineCertificate.BACKDATED);
     }
 
-    /** The authority's certificate as text, for whoever talks to the cluster by HTTPS; no secret. */
+    /** Returns the authority's public certificate in PEM format, for HTTPS clients. */
     String authority() throws IOException {
         try {
             return "-----BEGIN CERTIFICATE-----\n"
@@ -94,7 +94,7 @@ public final class JoinKeys {
         return new KeyPair(certificate.getPublicKey(), key);
     }
 
-    /** For connections with other machines of the cluster. */
+    /** The TLS context for connections to other machines of the cluster. */
     public SSLContext context() {
         return context;
     }

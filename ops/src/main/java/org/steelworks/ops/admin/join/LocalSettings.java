@@ -9,7 +9,9 @@ import org.steelworks.core.node.NodeSettings;
 public record LocalSettings(Config values) {
     public static final LocalSettings NONE = new LocalSettings(ConfigFactory.empty());
 
-    /** The same with the address of {@code --bind}, which overrides the file; unchanged for null. */
+    /**
+     * Returns a copy with the address of {@code --bind}, which overrides the file. Returns this if the address is null.
+     */
     public LocalSettings withBind(String address) {
         return address == null
                 ? this

@@ -3,7 +3,10 @@ package org.steelworks.ops.admin.join;
 import java.util.List;
 import java.util.Optional;
 
-/** Decides about a node whose host resolves to a loopback address. Debian and Ubuntu map a machine's own name to 127.0.1.1. */
+/**
+ * Decides whether it is a problem that a node's host resolves to a loopback address. Debian and Ubuntu map a machine's
+ * own name to 127.0.1.1.
+ */
 public final class LoopbackRule {
     private static final String MEANT_AS_LOOPBACK = "(?i)[0-9.]+|localhost(\\..*)?|.*\\.localhost";
 
@@ -21,9 +24,9 @@ public final class LoopbackRule {
     }
 
     /**
-     * The problem of a host that resolves to loopback; none for a cluster that is meant to stay on this machine.
+     * Returns the problem of a host that resolves to loopback, or empty for an intentional single-machine cluster.
      *
-     * @param controls where the control nodes are
+     * @param controls the locations of the control nodes
      */
     static Optional<Problem> decide(String host, HostPlace place, List<HostPlace> controls) {
         boolean fatal = controls.stream().anyMatch(control -> control.known() && !control.here());

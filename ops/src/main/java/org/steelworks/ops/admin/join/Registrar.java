@@ -39,17 +39,23 @@ import org.steelworks.ops.admin.join.RegistryProtocol.SetKeys;
 import org.steelworks.ops.admin.join.RegistryProtocol.Unavailable;
 import org.steelworks.ops.admin.join.RegistryProtocol.Usable;
 
-/** Answers the requests of {@link RegistryProtocol} on a control node. A change is stored before it is answered. Any thread. */
+/**
+ * Handles {@link RegistryProtocol} requests on a control node. A change is stored before the reply is sent.
+ * Thread-safe.
+ */
 final class Registrar {
-    /** The least time between two {@link Fetch}es of a node. Its workers reread the data keys within half of it. */
+    /**
+     * The minimum interval between a node's {@link Fetch} requests. Its workers reread the data keys within half of
+     * this interval.
+     */
     static final long PAUSE_MS = 2000;
 
     private static final Logger LOG = LoggerFactory.getLogger(Registrar.class);
     /** Limits a large cluster to 50 requests a second. */
     private static final long PAUSE_PER_MEMBER_MS = 20;
-    /** An older copy of a shared registry may lack a revocation, so it is not handed out. */
+    /** The maximum age of a cached shared registry. An older copy may lack a revocation, so it is not served. */
     private static final long STALE_NS = TimeUnit.SECONDS.toNanos(10);
-    /** Each failed attempt means that another control node has succeeded. */
+    /** The limit for optimistic update attempts. An attempt fails only if another control node's update succeeded. */
     private static final int ATTEMPTS = 100;
 
     private final JoinBundle own;
@@ -62,7 +68,7 @@ final class Registrar {
 
     @FunctionalInterface
     private interface Change {
-        /** The successor, or the argument if nothing changes. */
+        /** Returns the next version of the registry, or the argument if nothing changes. */
         Registry of(Registry registry) throws Refusal;
     }
 
@@ -74,7 +80,7 @@ final class Registrar {
         this.members = members;
     }
 
-    /** A {@link Fetch} of this control node, which also picks up the changes of the others. */
+    /** Handles this control node's own {@link Fetch}, which also loads the changes of other control nodes. */
     Current fetchOwn(long version) throws IOException {
         if (registry == null || database.shared()) {
             change(same -> same);
@@ -128,7 +134,8 @@ final class Registrar {
             }
             Instant now = Instant.now().truncatedTo(ChronoUnit.SECONDS);
             refuse(EnrolmentRule.refusal(before, terms, name, members.get().keySet(), now));
-            // The invitation is newer than any revocation of the name, whatever this clock says.
+            // The invitation is newer than any revocation of the name, so this time is too, even if the local clock is
+            // slow.
             Instant issued = now.isAfter(terms.made()) ? now : terms.made();
             return before.enrol(name, new Registry.Machine(encoded, terms.id(), terms.roles(), issued));
         });

@@ -9,12 +9,12 @@ import java.util.Set;
 import org.steelworks.core.node.Revocations;
 
 /**
- * What the control nodes know about the cluster's machines. Each change has the next version.
+ * The control nodes' immutable record of the cluster's machines. Each change increments the version.
  *
- * @param enrolled machines by name
- * @param named machines with a join file that have contacted a control node
- * @param uses spent, by the id of the invitation
- * @param dataKeys the first encrypts and all decrypt; empty until the first rotation
+ * @param enrolled the enrolled machines by name
+ * @param named the machines with a join file that have contacted a control node
+ * @param uses the number of consumed uses by invitation id
+ * @param dataKeys the data keys, empty until the first rotation. The first key encrypts, and all keys decrypt.
  */
 record Registry(
         long version,
@@ -30,7 +30,7 @@ record Registry(
      * An enrolled machine.
      *
      * @param key its public key, in Base64
-     * @param issued the time in all its certificates
+     * @param issued the issue time of all its certificates
      */
     record Machine(String key, String invitation, List<String> roles, Instant issued) {}
 
@@ -46,7 +46,7 @@ record Registry(
         return new Registry(version + 1, enrolled, with(named, name), uses, revokedInvitations, revoked, dataKeys);
     }
 
-    /** Revokes the certificates of a name that were issued up to a time, and its enrolment whenever that was. */
+    /** Revokes a name's certificates issued up to {@code time}. Also revokes its enrolment, even if that is later. */
     Registry revoke(String name, Instant time) {
         Map<String, Machine> machines = new HashMap<>(enrolled);
         Machine machine = machines.remove(name);
@@ -71,7 +71,7 @@ record Registry(
         return all;
     }
 
-    /** Without its secrets. */
+    /** Omits secrets. */
     @Override
     public String toString() {
         return "registry " + version;

@@ -21,28 +21,34 @@ import org.steelworks.ops.admin.join.RegistryProtocol.RevokeInvitation;
 import org.steelworks.ops.admin.join.RegistryProtocol.SetKeys;
 import org.steelworks.ops.admin.join.RegistryProtocol.Survey;
 
-/** Revokes and rotates in a running cluster, with a certificate that the authority signs for this process alone. Blocks. */
+/**
+ * Revokes machines and invitations and rotates the data key in a running cluster. Authenticates with a certificate that
+ * the authority issues for this process only. Blocking.
+ */
 public final class RegistryAdministration {
     private static final Logger LOG = LoggerFactory.getLogger(RegistryAdministration.class);
 
-    /** Members get this long to confirm a change, in addition to three of their pauses. */
+    /** The timeout for members to confirm a change, in addition to three of their fetch intervals. */
     private static final long PATIENCE_MS = 30_000;
 
-    /** At least a second, so that a certificate made after a revocation has a later time. */
+    /**
+     * The polling interval. It is at least a second, so that a certificate issued after a revocation has a later
+     * timestamp.
+     */
     private static final long SURVEY_MS = 1000;
 
     private final Path folder;
     private final RegistryClient client;
 
     /**
-     * A revocation that is stored.
+     * The result of a revocation.
      *
-     * @param invitation with which the machine had enrolled, or empty
-     * @param unconfirmed members that have not fetched it
+     * @param invitation the id of the invitation that the machine enrolled with, or empty
+     * @param unconfirmed the members that have not fetched the revocation
      */
     public record Revoked(String invitation, Set<String> unconfirmed) {}
 
-    /** @param folder of the authority */
+    /** @param folder the authority's folder */
     public RegistryAdministration(Path folder) throws IOException {
         Authority authority = Authority.open(folder);
         List<String> control = Files.readAllLines(folder.resolve(Authority.CONTROL_FILE));
@@ -58,9 +64,10 @@ public final class RegistryAdministration {
     }
 
     /**
-     * Revokes a machine, deletes its join file so that a renewal does not revive it, and waits for the members.
+     * Revokes a machine and waits for the members to confirm. Deletes its join file so that a renewal does not reissue
+     * it.
      *
-     * @param force whether a name that neither the cluster nor the folder knows is revoked too
+     * @param force whether to revoke a name that is in neither the cluster nor the folder
      */
     public Revoked revoke(String name, boolean force) throws IOException, InterruptedException {
         List<Path> files = new ArrayList<>();
@@ -87,10 +94,11 @@ public final class RegistryAdministration {
     }
 
     /**
-     * Replaces the data key in three steps. All members confirm each, so that every frame on its way can be decrypted.
+     * Replaces the data key in three steps. All members confirm each step, so that every frame in flight can be
+     * decrypted.
      *
-     * @param console hears each step
-     * @throws IOException if a member does not confirm; the cluster keeps working, and the rotation can be repeated
+     * @param console receives progress messages
+     * @throws IOException if a member does not confirm. The cluster keeps working, and the rotation can be repeated.
      */
     public void rotate(Consumer<String> console) throws IOException, InterruptedException {
         List<String> old = ask(new Survey()).current().dataKeys();
@@ -147,7 +155,10 @@ public final class RegistryAdministration {
         return waiting;
     }
 
-    /** Of each control node that answers; the members that report to another stay unconfirmed. */
+    /**
+     * Collects the progress from each reachable control node. Members that report to an unreachable one stay
+     * unconfirmed.
+     */
     private List<Progress> surveys() {
         List<Progress> surveys = new ArrayList<>();
         for (String control : client.control()) {

@@ -20,7 +20,7 @@ import org.steelworks.ops.admin.join.RegistryProtocol.Request;
 import org.steelworks.ops.admin.join.RegistryProtocol.Unavailable;
 
 /**
- * Sends requests to the registry ports of the control nodes, and verifies them first. Blocks.
+ * Sends requests to the registry ports of the control nodes, after verifying each server's certificate. Blocking.
  *
  * @param control {@code host:port} of their control links
  */
@@ -40,7 +40,7 @@ record RegistryClient(SSLContext context, List<String> control) {
         return address.substring(0, address.lastIndexOf(':'));
     }
 
-    /** The answer of the first control node that has one. */
+    /** Tries the control nodes in order, and returns the response of the first available one. */
     <T extends Answer> T ask(Request request, Class<T> type) throws IOException {
         List<String> failures = new ArrayList<>();
         for (String address : control) {

@@ -13,8 +13,8 @@ import java.util.Properties;
 import org.steelworks.core.job.JobSettings;
 
 /**
- * The {@link Registry} as one row in the database of the jobs, which all control nodes share. Each call opens a connection and
- * waits for at most about 8 s. One thread at a time.
+ * Stores the {@link Registry} as one row in the job database, which all control nodes share. Each call opens a
+ * connection and blocks for at most about 8 s. Not thread-safe.
  */
 final class RegistryDatabase {
     private static final String DUPLICATE_KEY = "23505";
@@ -29,7 +29,7 @@ final class RegistryDatabase {
         return database.shared();
     }
 
-    /** The stored registry; {@code known} itself if that is its version. */
+    /** Reads the stored registry. Returns {@code known} if the stored version is the same. */
     Registry read(Registry known) throws IOException {
         try (Connection connection = connect()) {
             if (!hasTable(connection)) {
@@ -51,7 +51,7 @@ final class RegistryDatabase {
         }
     }
 
-    /** Stores the successor of the stored registry; false if another control node has changed that meanwhile. */
+    /** Stores the next version of the registry. Returns false if another control node has updated it concurrently. */
     boolean replace(Registry next) throws IOException {
         String sql = next.version() == 1
                 ? "INSERT INTO steel_machines (content, revision, id) VALUES (?, ?, 1)"

@@ -16,7 +16,10 @@ import java.util.Map;
 import java.util.Set;
 import org.steelworks.core.node.Revocations;
 
-/** The registry port of a control node: one request and one answer per TLS connection, each a length and JSON. */
+/**
+ * The protocol of a control node's registry port. Each TLS connection carries one request and one response, as
+ * length-prefixed JSON.
+ */
 final class RegistryProtocol {
     /** The common name in the certificate of {@code steel cert}. A machine's name cannot contain a space. */
     static final String ADMINISTRATOR = "steel cert";
@@ -62,7 +65,10 @@ final class RegistryProtocol {
     /** A node asks for {@link Current}, and reports which version it has stored. */
     record Fetch(long stored) implements Request {}
 
-    /** For the administrator, like all requests below. Each is answered by {@link Progress}. */
+    /**
+     * Queries the members' progress. This request and those below are for the administrator only, and are answered by
+     * {@link Progress}.
+     */
     record Survey() implements Request {}
 
     /** @param force whether an unknown name is revoked too */
@@ -84,7 +90,7 @@ final class RegistryProtocol {
     })
     sealed interface Answer {}
 
-    /** Final: nothing was changed, and every control node would answer the same. */
+    /** A final refusal: nothing was changed, and every control node would respond the same way. */
     record Refused(String reason) implements Answer {}
 
     /** This control node cannot answer now; another may. */
@@ -94,14 +100,14 @@ final class RegistryProtocol {
 
     record Enrolled(byte[] certificate, byte[] issuer, List<String> roles, String dataKey) implements Answer {}
 
-    /** @param pauseMs until the node should ask again */
+    /** @param pauseMs the delay before the node's next {@link Fetch} */
     record Current(long version, Revocations revoked, List<String> dataKeys, long pauseMs) implements Answer {}
 
     /**
-     * How far a change has spread.
+     * How far a change has propagated.
      *
      * @param stored the version that each member last reported to this control node
-     * @param invitation with which a revoked machine had enrolled, or empty
+     * @param invitation the id of the invitation that a revoked machine enrolled with, or empty
      */
     record Progress(Current current, Set<String> members, Map<String, Long> stored, String invitation)
             implements Answer {}

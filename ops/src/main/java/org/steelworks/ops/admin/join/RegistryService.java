@@ -27,13 +27,13 @@ import org.steelworks.ops.admin.join.RegistryProtocol.Fetch;
  */
 public final class RegistryService implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(RegistryService.class);
-    /** A control node that restarts is no reason for a warning. */
+    /** High enough that a restart of a control node causes no warning. */
     private static final int FAILURES_BEFORE_WARNING = 15;
 
     private final JoinBundle bundle;
     private final JoinKeys keys;
     private final Path folder;
-    /** Null on other nodes than control nodes. */
+    /** Null unless this is a control node. */
     private final Registrar registrar;
 
     private final ScheduledThreadPoolExecutor thread = new ScheduledThreadPoolExecutor(1, RegistryServer.THREADS);
@@ -57,10 +57,10 @@ public final class RegistryService implements AutoCloseable {
     }
 
     /**
-     * Fetches once, and from then on in the background. Call it before the node starts.
+     * Fetches the registry once, and then periodically in the background. Call this before the node starts.
      *
-     * @param folder into which the join file was unpacked
-     * @param database of the jobs; used on control nodes only
+     * @param folder the folder into which the join file was unpacked
+     * @param database the job database, used on control nodes only
      * @throws IOException if this machine is revoked
      */
     public static RegistryService start(JoinBundle bundle, Path folder, JobSettings.Database database)
@@ -75,9 +75,9 @@ public final class RegistryService implements AutoCloseable {
     }
 
     /**
-     * Asks a control node why a machine is revoked; empty if it is not.
+     * Returns why a machine is revoked, or an empty string if it is not.
      *
-     * @throws IOException if none answers
+     * @throws IOException if no control node responds
      */
     public static String revocation(JoinBundle bundle) throws IOException {
         try {

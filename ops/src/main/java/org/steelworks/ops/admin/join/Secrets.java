@@ -10,7 +10,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Set;
 import org.steelworks.core.io.Disk;
 
-/** Files that their owner alone may read, from their first byte on. */
+/** Writes files that only their owner can read. The permissions are set at creation. */
 public final class Secrets {
     private Secrets() {}
 
@@ -33,7 +33,7 @@ public final class Secrets {
         }
     }
 
-    /** Writes a file so that a failure leaves its previous content. */
+    /** Replaces a file atomically. */
     public static void replace(Path file, byte[] content) throws IOException {
         Path next = file.resolveSibling(file.getFileName() + ".next");
         try {

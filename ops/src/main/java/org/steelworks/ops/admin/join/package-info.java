@@ -1,2 +1,2 @@
-/** How a machine joins a cluster with one file: its certificate, and where the others are. */
+/** Join files, invitations and certificates with which machines join a cluster, and the registry that revokes them. */
 package org.steelworks.ops.admin.join;

@@ -28,8 +28,9 @@ import java.util.zip.ZipOutputStream;
 import org.steelworks.core.io.Disk;
 
 /**
- * A copy of a node's folder in one file: jobs, runs with their checkpoints, tokens. The node must have ended, or its journal would be
- * copied in the middle of a change. Jobs know their folders by their paths, so a backup is restored where it was made.
+ * Backs up a node's folder into one file: jobs, runs with their checkpoints, and tokens. The node must be stopped, so
+ * that its journal is not copied in the middle of a change. Jobs refer to their folders by path, so a backup is
+ * restored to its original location.
  */
 public final class NodeBackup {
     private static final String JOURNAL = "journal.mv.db";
@@ -38,24 +39,24 @@ public final class NodeBackup {
 
     private NodeBackup() {}
 
-    /** Hears how many bytes of all are done. */
+    /** Receives the progress in bytes. */
     @FunctionalInterface
     public interface Progress {
         void at(long done, long total);
     }
 
     /**
-     * Writes a backup; it appears when it is whole.
+     * Writes a backup. The file appears atomically when it is complete.
      *
      * @param node the node's folder
-     * @throws IOException where the node runs, or a file cannot be read or written
+     * @throws IOException if the node is running, or a file cannot be read or written
      */
     public static void write(Path node, Path file, Progress progress) throws IOException {
         Path root = node.toRealPath();
         Path journal = journal(root);
         Path next = file.resolveSibling(file.getFileName() + ".next");
         Files.deleteIfExists(next);
-        // it has the tokens
+        // Only the owner may read the backup, because it contains the tokens.
         Files.createFile(next, PosixFilePermissions.asFileAttribute(PRIVATE));
         try {
             pack(root, journal, next, progress);
@@ -136,13 +137,13 @@ public final class NodeBackup {
                 return lock;
             }
         } catch (OverlappingFileLockException e) {
-            // this process has it
+            // This process holds the lock.
         }
         throw new IOException("the node in " + node
                 + " is running: stop it first; its runs are saved and resume when it starts again");
     }
 
-    /** Where a backup was made. */
+    /** Returns the path of the node folder from which a backup was made. */
     public static Path place(Path file) throws IOException {
         try (ZipFile zip = new ZipFile(file.toFile())) {
             ZipEntry place = zip.getEntry(PLACE);
@@ -156,10 +157,10 @@ public final class NodeBackup {
     }
 
     /**
-     * Puts a backup back where it was made; the folder appears when it is whole.
+     * Restores a backup to its original location. The folder appears atomically when it is complete.
      *
-     * @return the folder
-     * @throws IOException where something is there already, or a byte of the backup is damaged
+     * @return the restored folder
+     * @throws IOException if the folder already exists, or the backup is corrupt
      */
     public static Path restore(Path file, Progress progress) throws IOException {
         Path node = place(file);

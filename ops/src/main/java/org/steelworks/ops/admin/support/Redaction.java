@@ -4,15 +4,15 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.regex.Pattern;
 
-/** What is not handed on. */
+/** Keeps secrets out of support bundles. */
 final class Redaction {
     private static final String HIDDEN = "(left out)";
-    /** Files that have nothing but secrets, or too many. */
+    /** Matches the names of files that contain too many secrets to redact. */
     private static final Pattern FILES = Pattern.compile(
             "token.*|.*\\.(join|invite|p12|pem|key|jks|pfx|db)|.*(secret|password|credential).*",
             Pattern.CASE_INSENSITIVE);
 
-    /** Each with what stands before the secret as its first group. */
+    /** Patterns of secrets in text. Group 1 captures the prefix before the secret, which is kept. */
     private static final List<Pattern> TEXTS = List.of(
             Pattern.compile("(\\b)steel_[A-Za-z0-9_-]{16,}"),
             Pattern.compile("(?i)(bearer\\s+)[!-~]{8,}"),

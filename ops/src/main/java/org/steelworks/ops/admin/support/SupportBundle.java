@@ -14,11 +14,13 @@ import java.util.zip.ZipEntry;
 import java.util.zip.ZipOutputStream;
 import org.steelworks.core.io.Disk;
 
-/** An archive of texts that a bug report needs, without secrets; of long files it has the end. */
+/**
+ * A zip archive of logs and settings for a bug report, with secrets redacted. Only the tail of a long file is included.
+ */
 public final class SupportBundle implements Closeable {
     private static final int LONGEST = 2 << 20;
     private static final int MOST_FILES = 500;
-    /** Of a run; what it learnt and from what stays where it is. */
+    /** The files to include from a run's folder. Weights and training data are never included. */
     private static final List<String> OF_A_RUN = List.of(
             "recipe.resolved.yaml",
             "run.log",
@@ -32,13 +34,13 @@ public final class SupportBundle implements Closeable {
     private final ZipOutputStream out;
     private final List<String> names = new ArrayList<>();
 
-    /** @throws FileAlreadyExistsException where the file is there */
+    /** @throws FileAlreadyExistsException if the file exists */
     public SupportBundle(Path file) throws IOException {
         this.out =
                 new ZipOutputStream(Files.newOutputStream(file, StandardOpenOption.CREATE_NEW), StandardCharsets.UTF_8);
     }
 
-    /** Adds a text under a name. */
+    /** Redacts a text and adds it as an entry. */
     public void add(String name, String text) throws IOException {
         out.putNextEntry(new ZipEntry(name));
         out.write(Redaction.without(text).getBytes(StandardCharsets.UTF_8));
@@ -46,7 +48,7 @@ public final class SupportBundle implements Closeable {
         names.add(name);
     }
 
-    /** Adds the logs and settings of a node's folder, and what its jobs wrote of themselves. */
+    /** Adds the logs and settings in a node's folder, including those of its jobs. */
     public void addNode(Path node) throws IOException {
         Path dir = NodeFolder.state(node);
         addFiles("node", dir, List.of("drained", "workers.pids", "audit.jsonl"));
@@ -56,7 +58,7 @@ public final class SupportBundle implements Closeable {
         }
     }
 
-    /** Adds what a run wrote of itself, without its data and weights. */
+    /** Adds a run's recipe, logs and metrics, but not its data or weights. */
     public void addRun(String name, Path dir) throws IOException {
         addFiles(name, dir, OF_A_RUN);
         addAll(name + "/node-logs", dir.resolve("node").resolve("logs"));
@@ -91,14 +93,14 @@ public final class SupportBundle implements Closeable {
             byte[] bytes = new byte[Math.toIntExact(Math.min(LONGEST, in.length() - from))];
             in.readFully(bytes);
             String text = new String(bytes, StandardCharsets.UTF_8);
-            // a secret that is cut in two would not be known for one
+            // Drop the partial first line, because redaction would not recognize a truncated secret.
             return from == 0
                     ? text
                     : "(the first " + from + " bytes are left out)\n" + text.substring(text.indexOf('\n') + 1);
         }
     }
 
-    /** What is in it, in its order. */
+    /** Returns the entry names in archive order. */
     public List<String> names() {
         return List.copyOf(names);
     }

@@ -38,8 +38,10 @@ import org.steelworks.ops.cli.console.CommandFailure;
 import org.steelworks.ops.run.files.UploadId;
 
 /**
- * Asks a cluster's API. Every failure is a {@link CommandFailure} with the exit code of its kind: a cluster that does not
- * answer, a token it refuses, a job it does not know. Blocks, at most a minute without progress for each control node.
+ * A blocking client for the cluster's HTTP API. It waits at most a minute without progress for each control node.
+ *
+ * <p>Every error is a {@link CommandFailure} whose exit code gives the cause, such as an unreachable cluster, a
+ * rejected token or an unknown job.
  */
 public final class ApiClient {
     static final String UPLOADS = "/api/v1/uploads";
@@ -50,23 +52,23 @@ public final class ApiClient {
     private static final String KEY = "Idempotency-Key";
     private static final String TOKENS = "/api/v1/tokens";
 
-    /** Conflicts that another command line avoids, unlike those with a job's state. */
+    /** Conflicts that the user can fix with different arguments, unlike conflicts with a job's state. */
     private static final Set<String> USAGE_CONFLICTS =
             Set.of(JobAnswer.Cause.KEY_REUSED.number(), JobAnswer.Cause.FOLDER_IN_USE.number());
 
-    /** Control nodes; the first is asked until it does not answer. */
+    /** The other control nodes, in the order to try when the current one does not respond. */
     private final Deque<URI> addresses;
 
     private URI cluster;
     private final UserToken.Found token;
     private final HttpClient http;
 
-    /** @param trusted whom to trust where the cluster speaks HTTPS; null for those that Java trusts */
+    /** @param trusted the TLS context for an HTTPS cluster, or null for Java's default trust store */
     public ApiClient(URI cluster, UserToken.Found token, SSLContext trusted) {
         this(List.of(cluster), token, trusted);
     }
 
-    /** A client of several control nodes, each of which answers for all. */
+    /** Creates a client that fails over between control nodes. Any of them can serve any request. */
     ApiClient(List<URI> addresses, UserToken.Found token, SSLContext trusted) {
         this.addresses = new ArrayDeque<>(addresses);
         this.cluster = this.addresses.remove();
@@ -77,7 +79,7 @@ public final class ApiClient {
                 trusted == null ? client.build() : client.sslContext(trusted).build();
     }
 
-    /** Members, workers and jobs. */
+    /** Returns the cluster's members, workers and jobs. */
     public JsonNode status() {
         return at("/api/v1/status");
     }
@@ -86,7 +88,7 @@ public final class ApiClient {
         return json(send(request(path(id, "")).GET()));
     }
 
-    /** All jobs, page by page. */
+    /** Returns all jobs, following pagination. */
     List<JsonNode> jobs() {
         List<JsonNode> jobs = new ArrayList<>();
         String after = "";
@@ -101,22 +103,22 @@ public final class ApiClient {
         }
     }
 
-    /** @param key a second submit with it gives the job of the first; null for none */
+    /** @param key the idempotency key, or null; submitting again with the same key returns the first job */
     public JsonNode submit(ObjectNode body, String key) {
         HttpRequest.Builder request = request("/api/v1/jobs");
         if (key != null) {
-            // a header takes printable ASCII alone
+            // header values must be printable ASCII
             request.header(KEY, key.matches("[ -~]*") ? key : encoded(key));
         }
         return json(send(post(request, body)));
     }
 
-    /** Stop, resume, scale or priority of a job. */
+    /** Applies an action to a job, such as stop, resume, scale or priority. */
     public JsonNode change(String id, String what, ObjectNode body) {
         return json(send(post(request(path(id, "/" + what)), body)));
     }
 
-    /** Has a node's workers leave their runs, or serve again. */
+    /** Drains a node's workers from their runs, or returns them to service. */
     JsonNode drain(String node, boolean drained) {
         return json(send(
                 post(request(nodePath(node) + "/drain"), JSON.createObjectNode().put("drained", drained))));
@@ -128,10 +130,10 @@ public final class ApiClient {
     }
 
     /**
-     * Begins a change of a job's data.
+     * Starts a change to a job's data.
      *
      * @param what {@code data} or {@code mixture}
-     * @return what has changed; or, where that takes longer than 2 s, how the change stands and as {@code place} where to ask
+     * @return the result or, if the change takes longer than 2 s, its status with the path to poll in the "place" field
      */
     JsonNode changeData(String id, String what, ObjectNode body) {
         HttpResponse<byte[]> answer =
@@ -143,17 +145,17 @@ public final class ApiClient {
                 : told;
     }
 
-    /** How a change stands that takes longer. */
+    /** Sends a GET request to the given API path, and returns the JSON response. */
     JsonNode at(String place) {
         return json(send(request(place).GET()));
     }
 
-    /** Forgets a job that has ended. */
+    /** Removes a finished job from the job list. */
     JsonNode delete(String id) {
         return json(send(request(path(id, "")).DELETE()));
     }
 
-    /** Tokens that are valid. */
+    /** Lists the valid tokens. */
     JsonNode tokens() {
         return json(send(request(TOKENS).GET()));
     }
@@ -180,8 +182,8 @@ public final class ApiClient {
     }
 
     /**
-     * Sends a body for as long as the connection takes bytes of it. If the control node does not answer, the call fails and the
-     * next call asks the next node.
+     * Streams a request body, with no time limit while it makes progress. If the control node does not respond, the
+     * call fails and the next call uses the next node.
      */
     JsonNode stream(String method, String path, WatchedBody body) {
         try {
@@ -241,7 +243,7 @@ public final class ApiClient {
         cluster = addresses.remove();
     }
 
-    /** What a job's log has from a byte offset on, at most about a MiB. */
+    /** Returns up to about 1 MiB of a job's log, starting at a byte offset. */
     byte[] log(String id, long offset) {
         return send(request(path(id, "/logs?offset=" + offset)).GET()).body();
     }
@@ -253,7 +255,7 @@ public final class ApiClient {
     private static String nodePath(String node) {
         return "/api/v1/nodes/" + known(node, "node", "status");
     }
-    /** Refuses a name that nothing can have, so that it never becomes part of a path. */
+    /** Rejects an invalid name, so that it never becomes part of a URL path. */
     private static String known(String name, String kind, String listing) {
         if (!name.matches("[a-z0-9-]{1,64}")) {
             throw new CommandFailure(
@@ -279,14 +281,14 @@ public final class ApiClient {
     private HttpResponse<byte[]> send(HttpRequest.Builder request) {
         boolean reads = request.build().method().equals("GET");
         boolean repeatable = reads || request.build().headers().firstValue(KEY).isPresent();
-        // a question goes round twice: first with a moment for each, then with patience, for all may just be busy
+        // a GET tries each node twice: first with a short timeout, then with a long one, in case all are just busy
         int others = addresses.size();
         for (int turns = reads && others > 0 ? 2 * others + 1 : others; turns > 0; turns--) {
             try {
                 return sendHere(request.timeout(turns > others ? CONNECT : ANSWER), () -> 0);
             } catch (CommandFailure failure) {
                 Throwable cause = failure.getCause();
-                // without a connection nothing was done either
+                // a request that never connected had no effect, so it is safe to retry
                 boolean unsent = cause instanceof ConnectException || cause instanceof HttpConnectTimeoutException;
                 boolean unanswered = cause instanceof IOException || cause instanceof TimeoutException;
                 if (!unsent && !(repeatable && unanswered)) {
@@ -303,7 +305,7 @@ public final class ApiClient {
         return sendHere(request.timeout(ANSWER), () -> 0);
     }
 
-    /** Waits until {@code progress} has not changed for {@link #ANSWER}. */
+    /** Waits for the response. Times out if {@code progress} does not change for {@link #ANSWER}. */
     private static <T> T awaited(CompletableFuture<T> answer, LongSupplier progress)
             throws ExecutionException, InterruptedException, TimeoutException {
         long seen = progress.getAsLong();
@@ -377,7 +379,7 @@ public final class ApiClient {
         return refused(status, problem);
     }
 
-    /** The failure that a problem is. */
+    /** Converts an HTTP error status and its problem JSON to a command failure. */
     CommandFailure refused(int status, JsonNode problem) {
         String detail = problem.path("detail").asText("HTTP status " + status);
         String hint = problem.path("hint").asText("");

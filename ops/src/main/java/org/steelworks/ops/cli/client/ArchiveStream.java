@@ -65,7 +65,7 @@ final class ArchiveStream extends InputStream {
         return received;
     }
 
-    /** What the cluster says about the archive. */
+    /** Returns the server's notes about the archive. */
     List<String> notes() {
         return List.copyOf(notes);
     }
@@ -127,7 +127,7 @@ final class ArchiveStream extends InputStream {
         return count;
     }
 
-    /** False at the archive's end. */
+    /** Refills the buffer if it is empty. Returns false at the end of the archive. */
     private boolean fill() throws Changed {
         try {
             for (int damaged = 0; !block.hasRemaining() && received < size; ) {

@@ -4,13 +4,13 @@ import com.fasterxml.jackson.databind.JsonNode;
 import java.io.PrintWriter;
 import java.util.Locale;
 
-/** What needs a person, above everything else that a status shows. */
+/** Prints the alerts at the top of the status output. */
 final class AttentionList {
     private static final String INDENT = " ".repeat(8);
 
     private AttentionList() {}
 
-    /** Three lines for each: what is wrong, why, and what to do. Nothing where all is well. */
+    /** Prints each alert's message, reason and suggested action. Prints nothing if there are no alerts. */
     static void print(JsonNode status, PrintWriter out) {
         for (JsonNode attention : status.path("attention")) {
             out.printf(

@@ -8,16 +8,18 @@ import org.steelworks.ops.cli.console.CommandFailure;
 import org.steelworks.ops.cli.console.FittedLine;
 import org.steelworks.ops.cli.console.StatusLine;
 
-/** Changes the data of a cluster's job and waits for the end, however long its shards take to be read. */
+/**
+ * Changes the data of a cluster job and waits for the result. There is no timeout, because reading shards can be slow.
+ */
 public record ChangeFollower(ApiClient client, StatusLine status, PrintWriter notes) {
     private static final long LOOK_AGAIN_MS = 500;
     private static final long MINUTE = 60;
 
     /**
-     * Changes them.
+     * Requests the change, and polls until it completes.
      *
      * @param what {@code data} or {@code mixture}
-     * @return what has changed
+     * @return the result of the change
      */
     public JsonNode change(String id, String what, ObjectNode body) throws InterruptedException {
         JsonNode change = client.changeData(id, what, body);

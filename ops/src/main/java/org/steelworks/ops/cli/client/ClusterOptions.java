@@ -8,7 +8,7 @@ import java.util.stream.Stream;
 import org.steelworks.ops.cli.console.CommandFailure;
 import picocli.CommandLine.Option;
 
-/** Which cluster a command talks to, and as whom. */
+/** The options that select a cluster and the credentials for it. */
 public final class ClusterOptions {
     private static final String VARIABLE = "STEEL_CLUSTER";
     private static final String LOCAL = "http://127.0.0.1:7600";
@@ -33,7 +33,7 @@ public final class ClusterOptions {
                     + " otherwise Java's trust store).")
     private Path authority;
 
-    /** A client of that cluster; nothing is asked yet. */
+    /** Creates a client without connecting. */
     public ApiClient client() throws IOException {
         return new ApiClient(
                 addresses(cluster, System.getenv(VARIABLE)),
@@ -41,7 +41,7 @@ public final class ClusterOptions {
                 TrustedAuthority.find(authority));
     }
 
-    /** The addresses of its control nodes. */
+    /** Parses the comma-separated control node addresses. */
     static List<URI> addresses(String option, String variable) {
         boolean named = variable != null && !variable.isBlank();
         String given = option != null ? option : named ? variable : LOCAL;
@@ -51,10 +51,10 @@ public final class ClusterOptions {
     }
 
     /**
-     * The address of the cluster.
+     * Parses one cluster address.
      *
-     * @param option as given, null for none
-     * @param variable of the environment, null or blank for none
+     * @param option the value of {@code --cluster}, or null
+     * @param variable the value of the environment variable; null or blank if unset
      */
     static URI address(String option, String variable) {
         boolean named = variable != null && !variable.isBlank();

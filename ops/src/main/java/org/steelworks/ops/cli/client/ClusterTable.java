@@ -8,7 +8,7 @@ import java.util.Locale;
 import java.util.stream.Stream;
 import org.steelworks.ops.cli.console.DisplayWidth;
 
-/** Columns of text as wide as a terminal shows what is in them; the last is not filled up. */
+/** A text table whose columns are aligned by terminal display width. The last column is not padded. */
 final class ClusterTable {
     private final List<List<String>> rows = new ArrayList<>();
 
@@ -36,7 +36,7 @@ final class ClusterTable {
         }
     }
 
-    /** Jobs as the API lists them. */
+    /** Prints the API's job list. */
     static void jobs(Iterable<JsonNode> jobs, PrintWriter out) {
         ClusterTable table = new ClusterTable("JOB", "NAME", "KIND", "STATE", "STEP", "LOSS", "TOK/S", "REASON");
         for (JsonNode job : jobs) {
@@ -53,7 +53,7 @@ final class ClusterTable {
         table.print(out);
     }
 
-    /** Tokens as the API lists them. */
+    /** Prints the API's token list. */
     static void tokens(Iterable<JsonNode> tokens, PrintWriter out) {
         fields(tokens, out, "ID", "NAME", "ROLE", "CREATED", "EXPIRES", "MADE BY", "JOBS", "WORKERS");
     }
@@ -72,7 +72,7 @@ final class ClusterTable {
         table.print(out);
     }
 
-    /** What needs a person, members, workers and jobs. */
+    /** Prints the alerts, members, workers and jobs. */
     static void status(JsonNode status, PrintWriter out) {
         AttentionList.print(status, out);
         MemberTable.print(status, out);

@@ -54,7 +54,7 @@ final class DownloadFolder implements Closeable {
         }
     }
 
-    /** Removes what a killed download to the same target left. */
+    /** Removes the temporary folders that killed downloads to the same target left. */
     private void removeAbandoned(String suffix) throws IOException {
         for (String name : store.list("")) {
             Matcher left = TEMPORARY.matcher(name);
@@ -82,9 +82,9 @@ final class DownloadFolder implements Closeable {
     }
 
     /**
-     * Writes the files of a tar archive without their top folder, and publishes them.
+     * Extracts a tar archive without its top folder, and publishes the files.
      *
-     * @param progress called after each piece
+     * @param progress called after each chunk
      * @return the number of files
      */
     int unpack(InputStream archive, Runnable progress) throws IOException {

@@ -8,10 +8,7 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.steelworks.ops.cli.console.CommandFailure;
 
-/**
- * Prints a job's log as it grows. It goes by byte offset: after a lost connection nothing is missing and nothing comes
- * twice.
- */
+/** Prints a job's log as it grows. It tracks the byte offset, so a lost connection neither drops nor repeats output. */
 final class LogFollower {
     private static final Set<String> ENDED = Set.of("stopped", "failed", "succeeded");
     private static final long LOOK_AGAIN_MS = 300;
@@ -29,20 +26,20 @@ final class LogFollower {
         this.notes = notes;
     }
 
-    /** Prints what is there. */
+    /** Prints the log as it is now. */
     void once() {
         while (print(true)) {
             out.flush();
         }
     }
 
-    /** Prints until the job has ended and all of its log is out; returns how the job stands. */
+    /** Prints the log until the job has ended, and returns the job's final status. */
     JsonNode follow() throws InterruptedException {
         JsonNode job = client.job(id);
         Outage outage = new Outage(notes, "then the log continues where it stopped");
         while (true) {
             try {
-                // The state is asked before the log is read: what an ended job wrote is all there.
+                // Fetch the state before the log, so that the log of an ended job is complete.
                 job = client.job(id);
                 boolean ended = ended(job);
                 while (print(ended)) {
@@ -63,7 +60,7 @@ final class LogFollower {
         return ENDED.contains(job.path("state").asText().toLowerCase(Locale.ROOT));
     }
 
-    /** Prints one part; false where nothing (whole) is left. */
+    /** Prints the next chunk. Returns false if there was nothing to print. */
     private boolean print(boolean last) {
         byte[] bytes = client.log(id, offset);
         int length = wholeCharacters(bytes);
@@ -75,7 +72,7 @@ final class LogFollower {
         return length > 0;
     }
 
-    /** How many of the bytes end with a whole UTF-8 character. */
+    /** Returns the length of the longest prefix that does not end inside a UTF-8 character. */
     static int wholeCharacters(byte[] bytes) {
         int at = bytes.length;
         for (int back = 1; back <= Math.min(3, bytes.length); back++) {

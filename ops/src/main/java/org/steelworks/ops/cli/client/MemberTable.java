@@ -6,13 +6,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 
-/** The nodes of a cluster with what their machines have and which build they run. */
+/** Prints a table of a cluster's nodes with their hardware and build. */
 final class MemberTable {
     private static final double GIB = 1L << 30;
 
     private MemberTable() {}
 
-    /** @param status as the API gives it; control nodes of earlier versions say less */
+    /** @param status the API's status response; earlier releases omit some fields */
     static void print(JsonNode status, PrintWriter out) {
         ClusterTable table = new ClusterTable(
                 "MEMBER", "ROLES", "STATUS", "NODE", "WORKERS", "CORES", "FREE MEMORY", "DEVICES", "BUILD");
@@ -51,7 +51,7 @@ final class MemberTable {
         return String.join(",", roles);
     }
 
-    /** What a member has said of its machine; missing in its first seconds. */
+    /** Returns the hardware that a member has reported. It is missing for the first seconds after the member joins. */
     private static JsonNode machine(JsonNode status, String address) {
         for (JsonNode node : status.path("nodes")) {
             if (node.path("address").asText().equals(address)) {

@@ -4,7 +4,7 @@ import java.io.PrintWriter;
 import java.util.concurrent.TimeUnit;
 import org.steelworks.ops.cli.console.CommandFailure;
 
-/** A cluster that does not answer while somebody waits for it: told once, and endured for 5 minutes. One thread. */
+/** Retries while the cluster is unreachable. Reports the outage once, and gives up after 5 minutes. Not thread-safe. */
 final class Outage {
     private static final long RETRY_MS = 1000;
     private static final long GIVE_UP_NS = TimeUnit.MINUTES.toNanos(5);
@@ -13,13 +13,16 @@ final class Outage {
     private final String after;
     private long sinceNs;
 
-    /** @param after what happens once it answers again */
+    /** @param after the part of the message that says what happens when the cluster is reachable again */
     Outage(PrintWriter notes, String after) {
         this.notes = notes;
         this.after = after;
     }
 
-    /** Waits a second after a failure; throws it where it is another one, or has lasted too long. */
+    /**
+     * Waits a second before the caller retries. Rethrows the failure if it is not an outage, or if the outage has
+     * lasted too long.
+     */
     void lost(CommandFailure failure) throws InterruptedException {
         if (failure.exitCode() != CommandFailure.UNREACHABLE
                 || (sinceNs != 0 && System.nanoTime() - sinceNs > GIVE_UP_NS)) {
@@ -32,7 +35,7 @@ final class Outage {
         TimeUnit.MILLISECONDS.sleep(RETRY_MS);
     }
 
-    /** It has answered. */
+    /** Records a successful request, which ends any outage. */
     void over() {
         if (sinceNs != 0) {
             notes.println("The cluster answers again.");

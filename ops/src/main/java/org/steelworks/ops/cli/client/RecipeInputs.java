@@ -13,7 +13,7 @@ import org.steelworks.core.recipe.RecipeUse;
 import org.steelworks.core.recipe.RecipeUses;
 import org.steelworks.core.recipe.Setting;
 
-/** The paths that a job of a recipe reads. Outputs, hub models and the words of a reward command are not among them. */
+/** Finds the input paths of a recipe. Excludes outputs, hub models and the arguments of a reward command. */
 final class RecipeInputs {
     private RecipeInputs() {}
 
@@ -32,7 +32,7 @@ final class RecipeInputs {
                         file.purpose() != RecipeUse.Purpose.OUTPUT && file.hub().isEmpty());
     }
 
-    /** The recipe whose text names other paths for some inputs. Its {@link Recipe#spec} keeps the local ones. */
+    /** Replaces input paths in the recipe's text according to the map. {@link Recipe#spec} keeps the local paths. */
     static Recipe moved(Recipe recipe, Map<String, String> places) {
         return moved(recipe, "", uses(recipe).map(RecipeUse.File::key).collect(Collectors.toSet()), places);
     }

@@ -20,7 +20,7 @@ public final class ScaleCommand implements Callable<Integer> {
     @ArgGroup(multiplicity = "1")
     private Wanted wanted;
 
-    /** Both ways to say it. */
+    /** The worker count, given as a parameter or as an option. */
     private static final class Wanted {
         @Parameters(index = "1", paramLabel = "N", description = "Number of workers.")
         private Integer number;

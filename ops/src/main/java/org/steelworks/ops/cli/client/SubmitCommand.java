@@ -26,7 +26,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** {@code steel submit}: a recipe, resolved here, as a job of a cluster. */
+/** {@code steel submit}: resolves a recipe locally and submits it to a cluster as a job. */
 @Command(
         name = "submit",
         description = {
@@ -109,7 +109,10 @@ public final class SubmitCommand implements Callable<Integer> {
         return follow ? follow(client, id) : 0;
     }
 
-    /** The job is submitted, so a cluster that does not give its status is no failure. */
+    /**
+     * Returns the cluster's status, or an empty object on failure. The job is already submitted, so the command must
+     * not fail.
+     */
     private static JsonNode status(ApiClient client) {
         try {
             return client.status();
@@ -145,7 +148,10 @@ public final class SubmitCommand implements Callable<Integer> {
         throw first;
     }
 
-    /** The cluster counts lines in the resolved text, which its user has not seen: those of the file take their place. */
+    /**
+     * Maps line numbers in the server's message from the resolved recipe, which the user has not seen, to the user's
+     * file.
+     */
     static String placed(String message, Recipe read) {
         String[] lines = read.resolvedWithOrigins().split("\n");
         return PLACE.matcher(message).replaceAll(place -> {

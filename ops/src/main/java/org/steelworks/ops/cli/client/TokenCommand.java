@@ -15,7 +15,7 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code steel token}: who may do what in a cluster. */
+/** {@code steel token}: manages a cluster's API tokens. */
 @Command(
         name = "token",
         description = "Create, list or revoke API tokens. Needs an admin token.",

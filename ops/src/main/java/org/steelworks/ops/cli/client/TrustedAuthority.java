@@ -13,13 +13,16 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
 import org.steelworks.ops.cli.console.CommandFailure;
 
-/** Whom a command trusts that talks to a cluster by HTTPS. */
+/** Builds the TLS context that trusts the CA of an HTTPS cluster. */
 final class TrustedAuthority {
     private static final String VARIABLE = "STEEL_CA";
 
     private TrustedAuthority() {}
 
-    /** The file given, else the one that the environment names; null where there is neither, for those Java trusts. */
+    /**
+     * Trusts the given CA file, or else the file named by the environment variable. Returns null if neither is set,
+     * which selects Java's default trust store.
+     */
     static SSLContext find(Path given, String variable) {
         if (given != null) {
             return of(given, "--ca");

@@ -52,7 +52,7 @@ public final class UploadOptions {
                 there = client.inPlace(path, LocalFiles.identity(path));
             } catch (CommandFailure failure) {
                 if (Uploader.is(failure, ErrorCode.NO_SUCH_ROUTE)) {
-                    // an earlier release takes no uploads
+                    // earlier releases do not support uploads
                     return Map.of();
                 }
                 throw failure;
@@ -67,7 +67,7 @@ public final class UploadOptions {
         }
     }
 
-    /** Refuses before hours are spent on hashing. */
+    /** Checks the quota before hashing, which can take hours. */
     private static LocalFiles withinQuota(LocalFiles local, long quota) {
         if (local.bytes() > quota) {
             throw new CommandFailure(
@@ -80,7 +80,10 @@ public final class UploadOptions {
         return local;
     }
 
-    /** What cannot be uploaded at all is read in place if the cluster has that path. */
+    /**
+     * Returns the files to upload, or empty if the job can read the path in place. A path that cannot be uploaded is
+     * read in place if the cluster can read it.
+     */
     private static Optional<LocalFiles> toUpload(Path path, JsonNode there) throws IOException {
         if (there.path("same_file").asBoolean()) {
             return Optional.empty();
@@ -100,7 +103,10 @@ public final class UploadOptions {
         }
     }
 
-    /** A checkpoint needs the tokenizer and chat template of its run, and a run names further paths of this machine. */
+    /**
+     * Rejects runs and checkpoints. A checkpoint needs its run's tokenizer and chat template, and a run refers to other
+     * local paths.
+     */
     private static void refuseRun(Path path) throws UploadRefused {
         Optional<Path> run = Stream.iterate(path, folder -> folder != null, Path::getParent)
                 .limit(3)

@@ -69,7 +69,7 @@ record Uploader(CommandSpec command, ApiClient client) {
         }
     }
 
-    /** Whether the cluster may lack something of it. */
+    /** Registers an upload. Returns whether the cluster may be missing part of it. */
     private boolean announce(Upload upload) throws IOException {
         try {
             return !declare(upload).path("missing").isEmpty();
@@ -91,7 +91,7 @@ record Uploader(CommandSpec command, ApiClient client) {
         try {
             client.removeUpload(upload.manifest().id());
         } catch (CommandFailure e) {
-            // it expires
+            // the server expires the upload eventually
             cause.addSuppressed(e);
         }
     }
@@ -176,7 +176,7 @@ record Uploader(CommandSpec command, ApiClient client) {
                                         total,
                                         ByteSize.text(before + sent) + " of " + ByteSize.text(total))));
             } catch (CommandFailure failure) {
-                // after a power cut the part that the cluster kept may be wrong; it has been discarded now
+                // a resumed file may be corrupt after a power cut; the server has now discarded it, so retry
                 if (offset == 0 || !is(failure, ErrorCode.WRONG_CONTENT)) {
                     throw failure;
                 }

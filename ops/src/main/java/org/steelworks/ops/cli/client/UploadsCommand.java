@@ -14,7 +14,7 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code steel uploads}: what counts against a token's upload quota. */
+/** {@code steel uploads}: lists and removes the uploads that count against a token's quota. */
 @Command(
         name = "uploads",
         description = "List or remove the files that your token has uploaded to a cluster.",

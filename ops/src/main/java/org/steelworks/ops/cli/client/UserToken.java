@@ -12,12 +12,12 @@ import org.steelworks.ops.cli.console.CommandFailure;
 public final class UserToken {
     private static final String VARIABLE = "STEEL_TOKEN";
 
-    /** A token and what it was taken from. */
+    /** A token and the file or variable that it came from. */
     record Found(String token, String origin) {}
 
     private UserToken() {}
 
-    /** Of this user; {@code XDG_CONFIG_HOME} counts as everywhere. */
+    /** Returns the current user's token file. Honours {@code XDG_CONFIG_HOME}. */
     static Path file() {
         String config = System.getenv("XDG_CONFIG_HOME");
         String home = System.getenv("HOME");
@@ -27,7 +27,7 @@ public final class UserToken {
         return folder.resolve("steel").resolve("token");
     }
 
-    /** The file given, else the environment's token, else the user's. */
+    /** Reads the token from the given file, else from {@code STEEL_TOKEN}, else from the user's token file. */
     public static Found find(Path given) throws IOException {
         String environment = System.getenv(VARIABLE);
         if (given == null && environment != null && !environment.isBlank()) {
@@ -54,9 +54,9 @@ public final class UserToken {
     }
 
     /**
-     * Makes a token the user's. Another one that was there is kept beside it.
+     * Saves a token as the user's default. A different existing token moves to {@code token.before}.
      *
-     * @return what a user should know of it, or null
+     * @return a notice for the user, or null
      */
     public static String save(Path source) throws IOException {
         Path file = file();

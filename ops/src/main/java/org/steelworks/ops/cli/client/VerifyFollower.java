@@ -10,14 +10,17 @@ import org.steelworks.ops.cli.console.CommandFailure;
 import org.steelworks.ops.cli.console.ProgressLine;
 import org.steelworks.ops.node.wiring.EndSignals;
 
-/** Has a cluster verify the steps of one of its jobs, and waits for the verdict. A signal stops that. */
+/**
+ * Submits a job that verifies another job's steps, and waits for the result. A termination signal stops the
+ * verification job.
+ */
 public record VerifyFollower(ApiClient client, String run, PrintWriter out, PrintWriter notes) {
     private static final long LOOK_AGAIN_MS = 300;
 
     /**
-     * Whether a word names a job that has steps.
+     * Whether an argument has the form of a job ID.
      *
-     * @param word such as {@code pretrain-0003}
+     * @param word the argument, such as {@code pretrain-0003}
      */
     public static boolean isJob(String word) {
         int dash = word.lastIndexOf('-');
@@ -27,9 +30,9 @@ public record VerifyFollower(ApiClient client, String run, PrintWriter out, Prin
     }
 
     /**
-     * Submits the job that verifies, and follows it.
+     * Submits the verification job and follows it.
      *
-     * @param to null for the newest step
+     * @param to the last step to verify, or null for the newest
      * @return the exit code
      */
     public int verify(long from, Long to, ProgressLine progress) throws InterruptedException {

@@ -7,13 +7,13 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.util.function.LongConsumer;
 
-/** The body of a request that may take any time. It counts the bytes that the connection has taken, and ends at its length. */
+/** A fixed-length request body that counts the bytes sent, so that a slow transfer can be told from a stalled one. */
 final class WatchedBody extends FilterInputStream {
     private final long length;
     private final LongConsumer progress;
     private volatile long taken;
 
-    /** @param progress is given {@link #taken} about once a second, on the thread that waits for the answer */
+    /** @param progress receives {@link #taken} about once a second, on the thread that waits for the response */
     WatchedBody(InputStream content, long length, LongConsumer progress) {
         super(content);
         this.length = length;
@@ -26,7 +26,7 @@ final class WatchedBody extends FilterInputStream {
                 : BodyPublishers.fromPublisher(BodyPublishers.ofInputStream(() -> this), length);
     }
 
-    /** Reports and returns the bytes taken so far. */
+    /** Reports and returns the number of bytes sent so far. */
     long taken() {
         long now = taken;
         progress.accept(now);

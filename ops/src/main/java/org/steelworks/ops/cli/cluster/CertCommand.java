@@ -28,7 +28,7 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code steel cert}: the files with which machines join a cluster. */
+/** {@code steel cert}: manages the certificates, join files and invitations of a cluster. */
 @Command(
         name = "cert",
         description = "Create and revoke the certificates and join files that add machines to a cluster.",
@@ -59,7 +59,7 @@ public final class CertCommand implements Runnable {
     private static final String CONTROL_FILE = Authority.CONTROL_FILE;
     private static final int MOST_USES = 100_000;
 
-    /** Where the authority is. */
+    /** The option for the certificate authority's folder. */
     static final class Folder {
         @Option(
                 names = "--dir",
@@ -69,7 +69,7 @@ public final class CertCommand implements Runnable {
         private Path dir;
     }
 
-    /** Where a node listens. */
+    /** The options for a node's ports. */
     static final class Ports {
         @Option(
                 names = "--port",
@@ -94,7 +94,7 @@ public final class CertCommand implements Runnable {
                 spec.commandLine(), "Missing command: init, node, invite, renew, revoke or rotate");
     }
 
-    /** What several control nodes share. */
+    /** The options for the storage that several control nodes share. */
     static final class Shared {
         @Option(
                 names = "--database",
@@ -398,7 +398,11 @@ public final class CertCommand implements Runnable {
         }
     }
 
-    /** @param here whether it is for the machine that has the authority, as far as that can be told */
+    /**
+     * Writes a join file, and prints how to use it.
+     *
+     * @param here whether the file appears to be for the machine that holds the CA
+     */
     private void write(Path dir, JoinBundle bundle, boolean here) throws IOException {
         Path file = dir.resolve(bundle.node() + JoinBundle.ENDING);
         bundle.write(file);

@@ -28,7 +28,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** {@code steel doctor}: whether this machine can do the work. */
+/** {@code steel doctor}: checks that this machine meets the requirements. */
 @Command(
         name = "doctor",
         description = "Check this machine: Java, CPU cores, memory, disk, libtorch and ports.",
@@ -146,7 +146,7 @@ public final class DoctorCommand implements Callable<Integer> {
 
     private void checkGpu() throws IOException {
         Path file = report == null ? Path.of(REPORT) : report;
-        // opened first, so that a wrong path is reported before the checks take their time
+        // open the file first, so that a wrong path is reported before the slow checks
         try (Writer out = Files.newBufferedWriter(file)) {
             out.write(GpuCheck.run(this::found).toPrettyString() + "\n");
         }

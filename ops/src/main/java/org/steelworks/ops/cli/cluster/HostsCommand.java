@@ -27,7 +27,7 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code steel hosts}: the machines of a cluster over ssh. */
+/** {@code steel hosts}: manages the machines of a cluster over SSH. */
 @Command(
         name = "hosts",
         description = "Check, start, stop and upgrade the machines in an inventory file, over SSH.",
@@ -46,7 +46,7 @@ import picocli.CommandLine.Spec;
 public final class HostsCommand implements Runnable {
     private static final String FILE = "Inventory file, such as hosts.yaml.";
     private static final String HOSTS = "Hosts to act on (default: all).";
-    /** Of an entry of a tar archive. */
+    /** The length of the name field in a tar header. */
     private static final int NAME_BYTES = 100;
 
     private static final long ASK_EVERY_MS = 250;
@@ -177,7 +177,7 @@ public final class HostsCommand implements Runnable {
         return node.hasReached(wanted) ? 0 : CommandFailure.FAILED;
     }
 
-    /** The folder that all of the archive is in, as the name of its first entry says. */
+    /** Returns the archive's top-level folder, taken from the name of its first entry. */
     private static String release(Path archive) throws IOException {
         try (InputStream in = new GZIPInputStream(Files.newInputStream(archive))) {
             String name = new String(in.readNBytes(NAME_BYTES), StandardCharsets.UTF_8).replaceFirst("(?s)[/\0].*", "");
@@ -185,7 +185,7 @@ public final class HostsCommand implements Runnable {
                 return name;
             }
         } catch (ZipException e) {
-            // no gzip at all
+            // not a gzip file; reported below
         }
         throw new CommandFailure(CommandFailure.USAGE, archive + " is not an archive written by steel dist");
     }

@@ -5,7 +5,7 @@ import org.steelworks.ops.admin.join.Applicant;
 import org.steelworks.ops.cli.console.CommandFailure;
 import picocli.CommandLine.Option;
 
-/** What a machine chooses itself when it joins with an invitation. */
+/** The options that set a machine's name, address and ports when it joins with an invitation. */
 final class InvitationOptions {
     private static final int LAST_PORT = 65_535;
 
@@ -36,7 +36,7 @@ final class InvitationOptions {
                     "With an invitation: first port for data (UDP and TCP), 0 for any free ports (default: 7710).")
     private Integer dataPort;
 
-    /** @param dir of the node, or null */
+    /** @param dir the node's folder, or null */
     Applicant applicant(Path dir, String bind) {
         if (name != null) {
             CertCommand.requireName(name);
@@ -53,7 +53,7 @@ final class InvitationOptions {
         return new Applicant(name, host, port, dataPort, dir, bind);
     }
 
-    /** Fails if any was given, for a command without an invitation. */
+    /** Fails if any of these options was given. Called when the command has no invitation. */
     void requireNone() {
         if (name != null || host != null || port != null || dataPort != null) {
             throw new CommandFailure(

@@ -38,7 +38,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** {@code steel node}: one node of a cluster of several, in the foreground. */
+/** {@code steel node}: runs one node of a multi-node cluster in the foreground. */
 @Command(
         name = "node",
         description = "Start a cluster node in the foreground. SIGTERM or Ctrl-C shuts it down gracefully.",
@@ -198,7 +198,9 @@ public final class NodeCommand implements Callable<Integer> {
         return file;
     }
 
-    /** The settings of {@code --config} and {@code --bind} beside {@code --join}; either may be null. */
+    /**
+     * Reads the settings that {@code --config} and {@code --bind} add to {@code --join}. Either argument may be null.
+     */
     static LocalSettings localSettings(Path file, String bind) throws IOException {
         LocalSettings local;
         try {
@@ -231,9 +233,9 @@ public final class NodeCommand implements Callable<Integer> {
     }
 
     /**
-     * Workers of a machine that joins.
+     * Returns the number of workers for a joining machine.
      *
-     * @param asked null where its owner did not say how many
+     * @param asked the value of {@code --workers}, or null for the default
      */
     static int slots(Integer asked) {
         int devices = CudaDevices.here().names().size();
@@ -286,7 +288,7 @@ public final class NodeCommand implements Callable<Integer> {
         }
     }
 
-    /** Says when the node is a member, and what may be wrong where that takes long. */
+    /** Waits until the node has joined the cluster. Prints troubleshooting hints if that takes long. */
     private void awaitCluster(JoinedNode node, NodeFile settings, CompletableFuture<Integer> end)
             throws InterruptedException, ExecutionException {
         PrintWriter err = spec.commandLine().getErr();

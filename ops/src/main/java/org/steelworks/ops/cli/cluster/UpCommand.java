@@ -17,7 +17,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** {@code steel up}: a whole cluster on this machine, in the foreground. */
+/** {@code steel up}: runs a whole cluster on this machine, in the foreground. */
 @Command(
         name = "up",
         description = "Start a cluster on this machine, in the foreground. Ctrl-C stops it. Its jobs resume when"
@@ -97,7 +97,7 @@ public final class UpCommand implements Callable<Integer> {
         }
     }
 
-    /** Workers of a machine whose owner did not say how many. */
+    /** Returns the default worker count for the given number of threads per worker. */
     static int unasked(int threads) {
         return Math.max(
                 1, Math.min(MOST_WORKERS_UNASKED, Runtime.getRuntime().availableProcessors() / Math.max(1, threads)));

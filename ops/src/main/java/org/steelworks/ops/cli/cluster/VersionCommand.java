@@ -23,7 +23,7 @@ public final class VersionCommand implements Callable<Integer> {
     @Option(names = "--json", description = "Print JSON.")
     private boolean json;
 
-    /** Version of {@code --version}. */
+    /** Supplies the text for {@code --version}. */
     public static final class Provider implements IVersionProvider {
         @Override
         public String[] getVersion() {

@@ -1,18 +1,18 @@
 package org.steelworks.ops.cli.console;
 
-/** Why a command ends without success: one message that says what, where, why and what to do, and the exit code. */
+/** An expected command failure with its exit code. The message states what failed, where, why, and how to fix it. */
 public final class CommandFailure extends RuntimeException {
     /** The job failed. */
     public static final int FAILED = 1;
-    /** Usage or recipe. */
+    /** The arguments or the recipe are invalid. */
     public static final int USAGE = 2;
     /** The cluster cannot be reached. */
     public static final int UNREACHABLE = 3;
-    /** Not found. */
+    /** A file, job or other resource does not exist. */
     public static final int NOT_FOUND = 4;
-    /** Not authorised. */
+    /** The credentials are missing or insufficient. */
     public static final int UNAUTHORISED = 5;
-    /** Interrupted. */
+    /** The command was interrupted. */
     public static final int INTERRUPTED = 130;
 
     private final int exitCode;

@@ -8,7 +8,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** Nothing is broken on purpose before its name was given twice. */
+/** Requires the user to confirm a destructive action by repeating the target's name. */
 public final class Confirmed {
     @Spec(Spec.Target.MIXEE)
     private CommandSpec spec;
@@ -20,10 +20,10 @@ public final class Confirmed {
     private String yes;
 
     /**
-     * Asks.
+     * Checks {@code --yes}, or prompts on a terminal.
      *
-     * @param what will happen, as a sentence without its end
-     * @throws CommandFailure where the name is another one, or nobody can be asked
+     * @param what the action, as a sentence without the final period
+     * @throws CommandFailure if the name does not match, or if there is neither {@code --yes} nor a terminal
      */
     public void require(String name, String what) throws IOException {
         String given = yes;

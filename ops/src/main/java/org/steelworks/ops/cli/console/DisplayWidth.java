@@ -1,27 +1,27 @@
 package org.steelworks.ops.cli.console;
 
 /**
- * Columns that a text takes on a terminal: two for Chinese, Japanese and Korean characters and emoji, none for combining
- * marks (Unicode Standard Annex 11).
+ * Measures text in terminal columns (Unicode Standard Annex 11). CJK characters and emoji take two, and combining marks
+ * take none.
  *
- * @param ambiguous columns of characters that are wide in East Asian fonts alone, such as the bars of a curve
+ * @param ambiguous the width of characters that are wide only in East Asian fonts, such as sparkline bars
  */
 public record DisplayWidth(int ambiguous) {
-    /** Ambiguous characters are narrow: all but East Asian terminals. */
+    /** Treats ambiguous characters as narrow, as terminals outside East Asian locales do. */
     public static final DisplayWidth NARROW = new DisplayWidth(1);
 
-    /** How a terminal with that locale, such as {@code zh_CN.UTF-8}, shows text. */
+    /** Returns the widths for a locale such as {@code zh_CN.UTF-8}. */
     public static DisplayWidth ofLocale(String locale) {
         boolean eastAsian = locale.startsWith("zh") || locale.startsWith("ja") || locale.startsWith("ko");
         return eastAsian ? new DisplayWidth(2) : NARROW;
     }
 
-    /** Columns of a text in one line. */
+    /** Returns the width of a single line of text. */
     public int of(String text) {
         return text.codePoints().map(this::of).sum();
     }
 
-    /** The longest beginning that takes at most {@code columns}. */
+    /** Returns the longest prefix that fits in {@code columns}. */
     public String cut(String text, int columns) {
         int used = 0;
         for (int i = 0; i < text.length(); i += Character.charCount(text.codePointAt(i))) {
@@ -41,7 +41,7 @@ public record DisplayWidth(int ambiguous) {
         if (isWide(c)) {
             return 2;
         }
-        // block elements, box drawing, general punctuation, arrows: those that our lines contain
+        // the ambiguous ranges that our output uses: general punctuation, arrows, box drawing and block elements
         return c >= 0x2010 && c <= 0x27BF ? ambiguous : 1;
     }
 

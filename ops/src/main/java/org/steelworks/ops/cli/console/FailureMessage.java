@@ -23,10 +23,10 @@ import org.steelworks.ops.node.process.ProcessLimits;
 import org.steelworks.ops.node.wiring.NodeFailure;
 
 /**
- * What a user is told of a failure, and the exit code.
+ * Maps an exception to a user-facing message and an exit code.
  *
- * @param exitCode one of those of {@link CommandFailure}
- * @param text what, where, why and what to do
+ * @param exitCode one of the constants of {@link CommandFailure}
+ * @param text what failed, where, why, and how to fix it
  */
 public record FailureMessage(int exitCode, String text) {
 
@@ -61,7 +61,7 @@ public record FailureMessage(int exitCode, String text) {
 
     private static FailureMessage ofFile(FileSystemException failure) {
         String text = failure.getMessage();
-        // this project's own messages are sentences that begin with the path and a colon, the platform's are the path
+        // our own messages have the form "path: explanation", while the JDK's contain only the path
         boolean bare = text == null || !text.contains(": ");
         if (failure instanceof NoSuchFileException || failure instanceof NotDirectoryException) {
             return new FailureMessage(
@@ -106,7 +106,7 @@ public record FailureMessage(int exitCode, String text) {
                 "an unexpected error: " + failure + "; run the command again with --debug and report what it prints");
     }
 
-    /** Whether the message says no more than the cause. */
+    /** Whether the message only repeats the cause. */
     private static boolean isBare(Throwable failure) {
         return failure.getCause() != null && String.valueOf(failure.getCause()).equals(failure.getMessage());
     }

@@ -5,25 +5,25 @@ import java.util.List;
 import java.util.stream.Collectors;
 
 /**
- * A line of progress made of parts, two spaces between them, that fits a terminal: what matters least is left out, and a
- * curve takes the columns that the others leave. Not thread-safe.
+ * A progress line that fits the terminal's width. Its parts are separated by two spaces. The least important parts are
+ * dropped first, and a sparkline grows into the remaining columns. Not thread-safe.
  */
 public final class FittedLine {
     private static final int LEAST_BARS = 8;
     private static final int MOST_BARS = 24;
     private static final String GAP = "  ";
 
-    /** {@code values} is null but for the curve; {@code rank} 0 stays, the highest goes first. */
+    /** {@code values} is non-null only for a sparkline. The highest {@code rank} is dropped first, and rank 0 never. */
     private record Part(String text, int rank, List<Double> values) {}
 
     private final List<Part> parts = new ArrayList<>();
 
-    /** Adds a part that stays. An empty one is no part. */
+    /** Adds a part that is never dropped. Empty text is ignored. */
     public FittedLine add(String text) {
         return add(text, 0);
     }
 
-    /** Adds a part that may be left out, those of the highest rank first. */
+    /** Adds a part that may be dropped. Higher ranks are dropped first. */
     public FittedLine add(String text, int rank) {
         if (!text.isEmpty()) {
             parts.add(new Part(text, rank, null));
@@ -31,7 +31,7 @@ public final class FittedLine {
         return this;
     }
 
-    /** Adds a curve of the values so far; it needs {@value #LEAST_BARS} columns or is left out as its rank says. */
+    /** Adds a sparkline. It needs space for {@value #LEAST_BARS} bars, and is dropped by rank like other parts. */
     public FittedLine curve(List<Double> values, int rank) {
         if (!values.isEmpty()) {
             parts.add(new Part("", rank, values));
@@ -45,7 +45,7 @@ public final class FittedLine {
         return this;
     }
 
-    /** The line in at most {@code columns}, cut where even the parts that stay are too long. */
+    /** Renders the line in at most {@code columns}. Truncates it if even the required parts are too long. */
     public String fit(int columns, DisplayWidth width) {
         List<Part> kept = new ArrayList<>(parts);
         while (columnsOf(kept, width) > columns) {

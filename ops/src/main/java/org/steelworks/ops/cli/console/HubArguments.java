@@ -52,7 +52,7 @@ public final class HubArguments {
 
     private HubArguments() {}
 
-    /** Downloads what the arguments name, then runs the command. */
+    /** Downloads the models and tokenizers that the arguments name, then runs the command. */
     public static int execute(ParseResult parsed) {
         Integer help = CommandLine.executeHelpRequest(parsed);
         if (help != null) {
@@ -79,7 +79,10 @@ public final class HubArguments {
         }
     }
 
-    /** The path itself, or the folder in the cache where it is a hub name. The base of an adapter is downloaded too. */
+    /**
+     * Resolves an argument to a local path, and downloads it into the cache if it is a hub name. Also downloads an
+     * adapter's base.
+     */
     public static Path local(CommandSpec command, Path given, HubPart part) {
         Optional<HubName> name = HubName.unlessLocal(given.toString(), Path.of(""));
         if (part != HubPart.MODEL) {
@@ -108,7 +111,7 @@ public final class HubArguments {
         return folder;
     }
 
-    /** The hub name that an argument stands for; empty where it is a path, even one that does not exist yet. */
+    /** Returns the argument as a hub name, or empty if it is a path, even one that does not exist yet. */
     public static Optional<HubName> onHub(Path given) {
         return HubName.unlessLocal(given.toString(), Path.of("")).filter(name -> {
             try {
@@ -121,9 +124,9 @@ public final class HubArguments {
     }
 
     /**
-     * Downloads what the cache lacks, and shows the progress.
+     * Downloads the files that are not cached, and shows the progress.
      *
-     * @throws CommandFailure with the cause and what to do
+     * @throws CommandFailure with the cause and a remedy
      */
     public static Path fetch(CommandSpec command, HubName name, HubPart part) {
         return fetch(command, name, hub -> hub.fetch(name, part));

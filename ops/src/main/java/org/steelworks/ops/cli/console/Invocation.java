@@ -3,7 +3,7 @@ package org.steelworks.ops.cli.console;
 import org.steelworks.ops.jobs.prepare.LocalPrepare;
 import picocli.CommandLine.Model.CommandSpec;
 
-/** What all subcommands of one command line share. The root command implements it. */
+/** The context shared by all subcommands of one command line. The root command implements it. */
 public interface Invocation {
     static Invocation of(CommandSpec spec) {
         return (Invocation) spec.root().userObject();

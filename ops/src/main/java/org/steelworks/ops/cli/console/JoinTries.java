@@ -7,13 +7,13 @@ import ch.qos.logback.core.spi.FilterReply;
 import org.slf4j.Marker;
 
 /**
- * Drops what Pekko says of each try to join a cluster: the node says once, in plain words, whom it waits for or why it is not
- * let in. Also drops Pekko's warning that {@code JoinGate} stands in for its own serializer.
+ * Suppresses Pekko's log message for each attempt to join a cluster, because the node logs one clear message instead.
+ * Also suppresses Pekko's warning that {@code JoinGate} replaces its own serializer.
  */
 final class JoinTries extends TurboFilter {
     private static final String CLUSTER = "org.apache.pekko.cluster.Cluster";
     private static final String FAILED = "pekkoJoinFailed";
-    /** Has no marker. */
+    /** Matched by text, because this message has no marker. */
     private static final String REFUSED = "Cluster validated this node config";
 
     private static final String SERIALIZATION = "org.apache.pekko.serialization.Serialization";

@@ -13,16 +13,16 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Log lines as JSON whose {@code message} is the whole sentence. What it is about has fields of its own in front: {@code
- * job}, {@code run}, {@code step}, {@code worker}, {@code node}, {@code generation}, as far as the sentence, its context or
- * the process says them.
+ * Encodes log events as JSON lines with a fully formatted {@code message}. Prepends the fields {@code job},
+ * {@code run}, {@code step}, {@code worker}, {@code node} and {@code generation} if the message arguments, the MDC or
+ * the system properties supply them.
  */
 final class JsonLines extends JsonEncoder {
-    /** What the whole process is about: system properties such as {@code steel.log.node}. */
+    /** The prefix of system properties that set a field for the whole process, such as {@code steel.log.node}. */
     private static final String PROCESS = "steel.log.";
 
     private static final String[] SUBJECTS = {"job", "run", "step", "worker", "node", "generation"};
-    /** A word that names what follows, or any other place. */
+    /** Matches an SLF4J placeholder, and captures the field name before it if there is one. */
     private static final Pattern PLACE =
             Pattern.compile("(?:\\b(" + String.join("|", SUBJECTS) + ") )?\\{}", Pattern.CASE_INSENSITIVE);
 
@@ -46,7 +46,7 @@ final class JsonLines extends JsonEncoder {
         return (front.substring(0, front.length() - 1) + "," + rest).getBytes(StandardCharsets.UTF_8);
     }
 
-    /** The same event, said in full. */
+    /** Returns the event with its arguments substituted into the message. */
     private static ILoggingEvent whole(ILoggingEvent event) {
         if (event.getArgumentArray() == null) {
             return event;

@@ -14,18 +14,19 @@ import ch.qos.logback.core.status.NopStatusListener;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Where logs go: to standard error, as text on a terminal and as JSON lines elsewhere. System properties that count:
+ * Configures logging to standard error, as text on a terminal and as JSON lines elsewhere. Uses these system
+ * properties:
  *
  * <ul>
  *   <li>{@code steel.log.format}: text or json
- *   <li>{@code steel.log.level}: level of this project's own loggers; libraries speak from WARN on
- *   <li>{@code steel.log.frames}: frames of a stack trace in text; 0, as commands have it unless they are to debug, leaves causes
- *       alone
- *   <li>{@code steel.log.throwables}: whether JSON lines have stack traces
- *   <li>{@code logback.configurationFile}: a file of the user's, in place of all of these
+ *   <li>{@code steel.log.level}: the level of this project's loggers; libraries log WARN and above
+ *   <li>{@code steel.log.frames}: the number of stack frames in text output; 0, which commands use without
+ *       {@code --debug}, prints only the causes
+ *   <li>{@code steel.log.throwables}: whether JSON lines include stack traces
+ *   <li>{@code logback.configurationFile}: a user's configuration, which replaces all of the above
  * </ul>
  *
- * Code and not logback's XML, because reading that is a good part of the start of every command.
+ * <p>This is code because parsing logback's XML would take a large share of every command's start-up time.
  */
 @ConfiguratorRank(ConfiguratorRank.CUSTOM_HIGH_PRIORITY)
 public final class LogSettings extends ContextAwareBase implements Configurator {
@@ -43,18 +44,18 @@ public final class LogSettings extends ContextAwareBase implements Configurator 
         root.setLevel(Level.WARN);
         root.addAppender(console(logs));
         logs.getLogger("org.steelworks").setLevel(Level.toLevel(System.getProperty("steel.log.level"), Level.WARN));
-        // A port that cannot be had is reported by whoever wanted it.
+        // The caller reports a failure to bind a port.
         logs.getLogger("org.apache.pekko.io.TcpListener").setLevel(Level.OFF);
-        // A connection that ends with its process is no news.
+        // Connections are expected to close when their process exits.
         logs.getLogger("org.apache.pekko.stream.Materializer").setLevel(Level.ERROR);
         logs.getLogger("org.apache.pekko.remote.artery").setLevel(Level.ERROR);
-        // Node and MemberLog say it in plain words.
+        // Node and MemberLog log membership changes more clearly.
         logs.getLogger("org.apache.pekko.cluster").setLevel(Level.ERROR);
         logs.addTurboFilter(new JoinTries());
         return ExecutionStatus.DO_NOT_INVOKE_NEXT_IF_ANY;
     }
 
-    /** Writes at once: a worker that ends itself must not lose its last line. */
+    /** Creates a synchronous appender, so that a worker that exits does not lose its last line. */
     private static ConsoleAppender<ILoggingEvent> console(LoggerContext logs) {
         boolean json = "json".equals(System.getProperty("steel.log.format"));
         ConsoleAppender<ILoggingEvent> console = new ConsoleAppender<>();

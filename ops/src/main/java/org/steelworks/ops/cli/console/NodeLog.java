@@ -15,7 +15,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import org.slf4j.LoggerFactory;
 
-/** Logs of a node in files of bounded size; standard error gets errors alone. */
+/** Redirects a node's logs to size-limited, rotating files. Only errors still go to standard error. */
 public final class NodeLog {
     private static final String NAME = "node-file";
     private static final String PATTERN = "%d{yyyy-MM-dd HH:mm:ss.SSS} %-5level %logger{0} - %msg%n%ex";
@@ -26,8 +26,8 @@ public final class NodeLog {
     private NodeLog() {}
 
     /**
-     * From now on the logs of this process go to {@code logs/node.log} in the node's folder, which may not exist yet: for commands
-     * with a node of their own, so that its lines do not run into their progress.
+     * Sends this process's logs to {@code logs/node.log} in the node's folder, which need not exist yet. Commands with
+     * an embedded node use this to keep log lines out of their progress output.
      */
     public static void into(Path nodeFolder) {
         PatternLayoutEncoder text = new PatternLayoutEncoder();
@@ -36,7 +36,7 @@ public final class NodeLog {
         into(nodeFolder.resolve("logs").resolve("node.log"), text, FILE_BYTES, 1000);
     }
 
-    /** From now on the logs of this process go to the file, an object a line. */
+    /** Sends this process's logs to the file as JSON lines. */
     public static void linesInto(Path file) {
         into(file, LogSettings.jsonLines(), FILE_BYTES, 1000);
     }

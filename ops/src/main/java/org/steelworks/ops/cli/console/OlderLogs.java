@@ -8,8 +8,8 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 
 /**
- * A full log becomes {@code FILE.1}, that one {@code FILE.2}; the oldest goes. Logback's own policy reads the file's name as a pattern, where
- * a percent sign or a bracket means something.
+ * Rotates a log to {@code FILE.1}, {@code FILE.1} to {@code FILE.2} and so on, and drops the oldest. Logback's own
+ * policy is not used because it parses the file name as a pattern, in which percent signs and brackets are special.
  */
 final class OlderLogs extends RollingPolicyBase {
     private final Path file;

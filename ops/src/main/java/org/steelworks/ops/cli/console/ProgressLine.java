@@ -4,7 +4,7 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.steelworks.ops.run.files.Eta;
 
-/** Progress of one piece of work with the time left, shown as a {@link StatusLine}. Safe for any thread. */
+/** Shows a task's progress and remaining time on a {@link StatusLine}. Thread-safe. */
 public final class ProgressLine implements AutoCloseable {
     private final StatusLine status;
     private final String what;
@@ -20,16 +20,17 @@ public final class ProgressLine implements AutoCloseable {
     }
 
     /**
-     * Tells how far the work is.
+     * Updates the progress.
      *
-     * @param done of {@code total}, in any unit; what was done before the first call does not count for the time left
-     * @param detail shown behind the share
+     * @param done the completed part of {@code total}, in any unit; the time estimate ignores work done before the
+     *     first call
+     * @param detail text shown after the percentage
      */
     public void show(long done, long total, String detail) {
         show(done, total, () -> detail);
     }
 
-    /** The same for frequent calls: the detail is made only when it is shown. */
+    /** Updates the progress, and computes the detail only if the line is redrawn. Use this for frequent calls. */
     public synchronized void show(long done, long total, Supplier<String> detail) {
         if (firstDone < 0) {
             firstDone = done;
@@ -41,7 +42,7 @@ public final class ProgressLine implements AutoCloseable {
                 .add("left " + Eta.text(secondsLeft(done, total, nanoClock.getAsLong()))));
     }
 
-    /** Prints a line that stays. */
+    /** Prints a permanent line. */
     public void say(String line) {
         status.say(line);
     }

@@ -21,7 +21,7 @@ import picocli.CommandLine.TypeConversionException;
 public final class S3Arguments {
     private S3Arguments() {}
 
-    /** For an option that takes URLs too. {@link S3Url#givenAs} tells them apart. */
+    /** Converts an option that accepts a path or an S3 URL. {@link S3Url#givenAs} tells them apart. */
     public static final class PathOrUrl implements ITypeConverter<Path> {
         @Override
         public Path convert(String text) {
@@ -33,7 +33,7 @@ public final class S3Arguments {
         }
     }
 
-    /** For all other options, which would take a URL for a local folder named {@code s3:}. */
+    /** Converts all other path options. Rejects URLs, which would otherwise name a local folder {@code s3:}. */
     public static Path localPath(String text) {
         if (S3Url.isUrl(text)) {
             throw new TypeConversionException("an S3 URL is not supported here: give a local path");
@@ -50,7 +50,7 @@ public final class S3Arguments {
         return local;
     }
 
-    /** Downloads what a run in this folder lacks. */
+    /** Downloads the inputs that the run in the given folder still needs. */
     public static void fetchForRun(CommandSpec command, RunSpec.Training run, Path dir) throws IOException {
         List<S3Input> inputs = new ArrayList<>(S3Input.ofStart(run, TuningRun.isMade(dir)));
         List<S3Input> shards = S3Input.shards(run, S3Input.Part.ALL);

@@ -19,7 +19,7 @@ public final class SampleText {
         return CONTROL.matcher(text).replaceAll(found -> Matcher.quoteReplacement(InputReport.visible(found.group())));
     }
 
-    /** @param figures follow the sample's number; may be empty */
+    /** @param figures statistics to print after the sample's number; may be empty */
     public static void print(PrintWriter out, Sample sample, String figures, String text) {
         out.println("── sample " + sample.number() + figures + (sample.skipped() ? " (skipped)" : ""));
         out.println(InputReport.visible("   block " + sample.block() + " of " + sample.shard()));

@@ -8,7 +8,7 @@ import java.util.Map;
 import org.steelworks.eval.score.ScoreReport;
 import org.steelworks.eval.score.TaskScore;
 
-/** Scores of a model, as a table for people or as JSON. */
+/** Prints a model's scores as a table or as JSON. */
 public final class ScoreText {
     private ScoreText() {}
 
@@ -41,7 +41,7 @@ public final class ScoreText {
         });
     }
 
-    /** The note comes last: scripts take the score from its place. */
+    /** Prints one row. The note comes last, because scripts find the score by its column. */
     private static void row(PrintWriter out, String name, String samples, Map<String, Double> metrics, String note) {
         StringBuilder text = new StringBuilder();
         metrics.forEach((metric, value) -> {

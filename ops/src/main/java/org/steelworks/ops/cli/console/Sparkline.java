@@ -2,13 +2,15 @@ package org.steelworks.ops.cli.console;
 
 import java.util.List;
 
-/** A curve in one line of text. */
+/** Draws a series of values as one line of block characters. */
 public final class Sparkline {
     static final String BARS = "▁▂▃▄▅▆▇█";
 
     private Sparkline() {}
 
-    /** The values as {@code width} bars from their least to their largest; older values share a bar by their mean. */
+    /**
+     * Draws at most {@code width} bars, scaled between the lowest and highest. Neighbouring values are averaged to fit.
+     */
     public static String of(List<Double> values, int width) {
         if (values.isEmpty()) {
             return "";

@@ -5,8 +5,8 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * Progress on standard error, between lines that stay: a line that is written over on a terminal and never longer than
- * it is wide, a line per 30 s elsewhere. Safe for any thread.
+ * Shows progress on standard error. On a terminal, it redraws one line that fits the width. Otherwise it prints a new
+ * line every 30 s. Thread-safe.
  */
 public final class StatusLine implements AutoCloseable {
     private static final long TERMINAL_NS = 200_000_000L;
@@ -23,12 +23,12 @@ public final class StatusLine implements AutoCloseable {
     private long shownNs;
     private boolean open;
 
-    /** A line as wide as the launcher found the terminal. */
+    /** Uses the terminal width that the launcher detected. */
     public StatusLine(Streams streams, boolean quiet, LongSupplier nanoClock) {
         this(streams, quiet, Integer.getInteger("steel.columns", 0), DisplayWidth.ofLocale(locale()), nanoClock);
     }
 
-    /** @param columns of the terminal, 0 where that is not known */
+    /** @param columns the terminal's width, or 0 if unknown */
     StatusLine(Streams streams, boolean quiet, int columns, DisplayWidth width, LongSupplier nanoClock) {
         this.err = streams.err();
         this.terminal = streams.terminal();
@@ -49,7 +49,7 @@ public final class StatusLine implements AutoCloseable {
         return "";
     }
 
-    /** Shows progress if it is time to. */
+    /** Shows progress, unless the last update was too recent. */
     public synchronized void show(Supplier<FittedLine> line) {
         long now = nanoClock.getAsLong();
         if (!quiet && now - shownNs >= (terminal ? TERMINAL_NS : ELSEWHERE_NS)) {
@@ -58,7 +58,7 @@ public final class StatusLine implements AutoCloseable {
         }
     }
 
-    /** Shows progress now, such as that of the last step. */
+    /** Shows progress immediately, for example for the last step. */
     public synchronized void showNow(FittedLine line) {
         if (!quiet) {
             write(line);
@@ -76,14 +76,14 @@ public final class StatusLine implements AutoCloseable {
         err.flush();
     }
 
-    /** Prints a line that stays. */
+    /** Prints a permanent line. */
     public synchronized void say(String line) {
         clear();
         err.println(line);
         err.flush();
     }
 
-    /** Leaves what is shown on the screen and goes on below it. */
+    /** Leaves the current progress line on the screen, and moves to the next line. */
     public synchronized void keep() {
         if (open) {
             err.println();

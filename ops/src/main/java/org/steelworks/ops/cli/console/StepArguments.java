@@ -15,7 +15,10 @@ public final class StepArguments {
 
     private StepArguments() {}
 
-    /** The path itself, or a folder with the model of the step that it names. A replayed model is deleted when the process ends. */
+    /**
+     * Resolves {@code RUN@STEP} to a folder with that step's model, and returns other paths unchanged. A replayed model
+     * is deleted when the process exits.
+     */
     public static Path local(CommandSpec command, Path given) {
         Optional<StepName> name = StepName.of(given);
         if (name.isEmpty()) {
@@ -28,7 +31,7 @@ public final class StepArguments {
         }
     }
 
-    /** It has the argument's name, from which commands take the name of a model. */
+    /** Creates a temporary folder named like the argument, because commands derive the model's name from it. */
     private static Path scratch(Path given) throws IOException {
         Path folder = Files.createTempDirectory("steel-step");
         Runtime.getRuntime().addShutdownHook(new Thread(() -> {

@@ -8,15 +8,15 @@ import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
 
 /**
- * What a command talks to; text is UTF-8 whatever the locale.
+ * A command's standard streams. Text is UTF-8 regardless of the locale.
  *
- * @param in data
- * @param out data
+ * @param in input data
+ * @param out output data
  * @param err progress and errors
- * @param terminal whether somebody watches {@code err}: a line may then be written over
+ * @param terminal whether {@code err} is a terminal, on which a line can be redrawn
  */
 public record Streams(InputStream in, PrintWriter out, PrintWriter err, boolean terminal) {
-    /** Those of this process; the launcher says whether standard error is a terminal. */
+    /** Returns this process's streams. The launcher detects whether standard error is a terminal. */
     public static Streams ofProcess() {
         return new Streams(
                 System.in,

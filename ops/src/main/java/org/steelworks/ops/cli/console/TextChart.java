@@ -22,7 +22,7 @@ public final class TextChart {
         return (char) ('A' + curve);
     }
 
-    /** The lines of the chart; none where no value is finite. */
+    /** Returns the lines of the chart, or an empty list if no value is finite. */
     public static List<String> lines(List<LineChart.Curve> curves) {
         List<LineChart.Point> all = curves.stream().flatMap(TextChart::finite).toList();
         if (all.isEmpty()) {

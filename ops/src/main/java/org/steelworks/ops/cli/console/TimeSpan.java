@@ -6,7 +6,7 @@ import java.util.regex.Pattern;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
-/** A length of time as people write it: 90s, 45m, 12h or 30d. */
+/** A duration written as 90s, 45m, 12h or 30d. */
 public record TimeSpan(long seconds, String text) {
     private static final Pattern SPAN = Pattern.compile("([0-9]{1,9})([smhd])");
     private static final Map<String, Long> SECONDS = Map.of("s", 1L, "m", 60L, "h", 3600L, "d", 86_400L);
@@ -29,7 +29,7 @@ public record TimeSpan(long seconds, String text) {
         return new TimeSpan(Long.parseLong(matcher.group(1)) * SECONDS.get(matcher.group(2)), text);
     }
 
-    /** For options. */
+    /** The picocli converter. */
     public static final class Converter implements ITypeConverter<TimeSpan> {
         @Override
         public TimeSpan convert(String text) {

@@ -4,7 +4,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 
-/** Lines of a stream as bytes, without the line feed at their end. Not thread-safe. */
+/** Reads the lines of a stream as bytes, without the trailing line feed. Not thread-safe. */
 final class ByteLines {
     private final InputStream in;
     private final int longest;
@@ -13,18 +13,18 @@ final class ByteLines {
     private int limit;
     private long number;
 
-    /** @param longest bytes of a line */
+    /** @param longest the maximum line length in bytes */
     ByteLines(InputStream in, int longest) {
         this.in = in;
         this.longest = longest;
     }
 
-    /** The number of the line that {@link #next} gave last, from 1. */
+    /** Returns the 1-based number of the line that {@link #next} last returned. */
     long number() {
         return number;
     }
 
-    /** The next line, null behind the last. */
+    /** Returns the next line, or null at the end of the stream. */
     byte[] next() throws IOException {
         if (position == limit && !fill()) {
             return null;

@@ -25,7 +25,10 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** {@code steel convert}: raw data sets as documents, not cleaned, and fine-tuning sets as examples. */
+/**
+ * {@code steel convert}: converts raw datasets to documents without cleaning them, and fine-tuning datasets to
+ * examples.
+ */
 @Command(
         name = "convert",
         description = "Convert raw datasets to JSONL documents, one {\"text\"} per line, and fine-tuning datasets"
@@ -99,12 +102,12 @@ public final class ConvertCommand implements Callable<Integer> {
                 .withRules(rules);
         try (LocalPrepare local = Invocation.of(spec).cleaning()) {
             int outcome = PrepareOutcome.print(spec, PrepareOutcome.run(spec, local, wanted, "converting"), out, json);
-            // the original's rules may leave out all there is
+            // Steel-LLM's rules may drop every record, which is not an error here
             return compat ? 0 : outcome;
         }
     }
 
-    /** One set, or, for WanJuan, one for each language that the folders of the archives name. */
+    /** Returns one input set, except for WanJuan, which gets one per language folder. */
     private List<InputSet> inputSets(RawFormat known) throws IOException {
         Map<String, List<Path>> paths =
                 known == RawFormat.WANJUAN ? WanjuanLanguages.of(name(known), in) : Map.of(name(known), in);
@@ -121,7 +124,7 @@ public final class ConvertCommand implements Callable<Integer> {
                 .toList();
     }
 
-    /** The original's names of the files; it has none for the sets that it does not convert. */
+    /** Returns Steel-LLM's output file name for a format, or "documents" for formats that it does not convert. */
     private static String name(RawFormat format) {
         return switch (format) {
             case BAIKE -> "processed_baidu_baike";

@@ -52,7 +52,7 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code steel data}: changes the data of a training run, or shows the examples of one. */
+/** {@code steel data}: shows or changes the data of a training run, or writes a sample dataset. */
 @Command(
         name = "data",
         description =
@@ -333,7 +333,7 @@ public final class DataCommand implements Runnable {
         }
     }
 
-    /** A set as the cluster understands it from any folder. */
+    /** Makes a shard set's path absolute, so that the cluster can resolve it. Indexes and S3 URLs are unchanged. */
     private static String named(String set) {
         return set.matches(NUMBER) || S3Url.isUrl(set)
                 ? set

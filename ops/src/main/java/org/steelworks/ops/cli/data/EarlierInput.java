@@ -13,14 +13,14 @@ import org.steelworks.data.clean.flow.InputSet;
 import org.steelworks.data.clean.flow.PrepareSpec;
 
 /**
- * Whether an output folder holds the documents of input that a cleaning does not read: they would be replaced. The folder's
- * {@code report.json} names its input; where it names only sets, the sets' names are compared.
+ * Detects when a preprocessing job would overwrite documents that came from other inputs. Compares the input paths in
+ * the output folder's {@code report.json}, or the dataset names if the report has no paths.
  */
 final class EarlierInput {
 
     private EarlierInput() {}
 
-    /** Why the cleaning may not write there and what to do, or null. Blocks on the disk. */
+    /** Returns an error message with a remedy, or null if the job may write to the folder. Reads from disk. */
     static String refusal(PrepareSpec wanted) throws IOException {
         Path report = wanted.out().resolve("report.json");
         if (!Files.isRegularFile(report)) {
@@ -30,7 +30,7 @@ final class EarlierInput {
         try {
             there = JSON.readTree(report.toFile());
         } catch (JsonProcessingException e) {
-            // the cleaning itself says what is wrong with it
+            // the preprocessing job reports a malformed report itself
             return null;
         }
         List<String> lost =
@@ -45,7 +45,10 @@ final class EarlierInput {
                         + " or remove " + wanted.out();
     }
 
-    /** A folder that was moved along with its input is known by the way from one to the other. */
+    /**
+     * Returns the earlier input paths that this job does not read. Also compares relative paths, in case the output
+     * folder was moved together with its input.
+     */
     private static List<String> paths(JsonNode input, PrepareSpec wanted) {
         List<Path> given = inputs(wanted);
         Path then = Path.of(input.path("out").asText());

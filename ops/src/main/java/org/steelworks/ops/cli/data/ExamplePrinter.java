@@ -12,9 +12,9 @@ import org.steelworks.data.finetune.row.InputReport;
 import org.steelworks.ops.cli.console.SampleText;
 import org.steelworks.text.tokens.Tokenizer;
 
-/** Prints examples of a fine-tuning run: as text, in which what is learnt is marked, or as ids and labels. */
+/** Prints fine-tuning examples, either as text with the target tokens marked, or as ids and labels. */
 record ExamplePrinter(Tokenizer tokenizer, PrintWriter out) {
-    /** The label of a token that is only read, as PyTorch has it. */
+    /** PyTorch's label for a token that is masked from the loss. */
     private static final int NOT_LEARNT = -100;
 
     private static final List<String> PAIR = List.of("chosen", "rejected");
@@ -35,7 +35,7 @@ record ExamplePrinter(Tokenizer tokenizer, PrintWriter out) {
         }
     }
 
-    /** Runs of tokens of one kind are decoded together, as a character may have several. */
+    /** Decodes each span of target or masked tokens as a whole, because one character may take several tokens. */
     private String marked(int[] row) {
         StringBuilder text = new StringBuilder();
         for (int from = 0; from < row.length; ) {

@@ -40,14 +40,14 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code steel pack}: documents as token files for training. */
+/** {@code steel pack}: tokenizes documents and packs them into training shards. */
 @Command(
         name = "pack",
         description = "Tokenize documents and pack them into shards (token files) for pretraining.",
         mixinStandardHelpOptions = true,
         footer = {"", "steel pack inspect F shows the contents of a shard."})
 public final class PackCommand implements Callable<Integer> {
-    /** What the original ran. */
+    /** The number of packing processes that Steel-LLM used. */
     private static final int ORIGINAL_PROCESSES = 64;
 
     private static final int ORIGINAL_GROUP_ROWS = 10_000;
@@ -158,7 +158,7 @@ public final class PackCommand implements Callable<Integer> {
                 report = JSON.readValue(stored.toFile(), PackReport.class);
             } else {
                 if (Files.exists(output.path().resolve(ShardIndex.FILE))) {
-                    // a kill left shards without a record of what made them
+                    // a killed process left shards without a record of the command that wrote them
                     output.clear();
                 }
                 report = pack(packSpec);

@@ -26,9 +26,9 @@ import org.steelworks.ops.cli.console.ProgressLine;
 import org.steelworks.ops.jobs.prepare.LocalPrepare;
 import picocli.CommandLine.Model.CommandSpec;
 
-/** Runs a cleaning or conversion and shows what came of it. */
+/** Runs a preprocessing or conversion job, and prints its result. */
 final class PrepareOutcome {
-    /** That are told; the report has all. */
+    /** The maximum number of causes to print. The report has all of them. */
     private static final int CAUSES = 5;
 
     private PrepareOutcome() {}
@@ -57,7 +57,11 @@ final class PrepareOutcome {
                 : now.finishing().english();
     }
 
-    /** @return exit code: nothing kept is no success */
+    /**
+     * Prints the report.
+     *
+     * @return the exit code, which is a failure if no document was kept
+     */
     static int print(CommandSpec command, PrepareReport report, Path out, boolean json) {
         show(command, report, out, json);
         Optional<String> nothing = NothingKept.sentence(report);

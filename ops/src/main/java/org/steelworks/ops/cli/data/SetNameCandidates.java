@@ -6,7 +6,7 @@ import java.util.stream.Stream;
 import org.steelworks.data.finetune.convert.TuningSet;
 import org.steelworks.data.read.format.RawFormat;
 
-/** The names of all that {@code convert} reads, for help and completion. */
+/** The names of all formats that {@code convert} reads, for help and completion. */
 final class SetNameCandidates implements Iterable<String> {
     @Override
     public Iterator<String> iterator() {
@@ -17,9 +17,9 @@ final class SetNameCandidates implements Iterable<String> {
     }
 
     /**
-     * The raw format of that name.
+     * Looks up a raw format by name.
      *
-     * @throws IllegalArgumentException naming all that is known
+     * @throws IllegalArgumentException if the name is unknown; the message lists all known formats
      */
     static RawFormat raw(String key) {
         try {

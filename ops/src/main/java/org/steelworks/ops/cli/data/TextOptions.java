@@ -4,7 +4,7 @@ import org.steelworks.data.read.unit.TextFiles;
 import org.steelworks.text.encoding.Encoding;
 import picocli.CommandLine.Option;
 
-/** How {@code prepare} and {@code convert} read text files whose format is decided by their content. */
+/** The options of {@code prepare} and {@code convert} for text files whose format is detected from their content. */
 public final class TextOptions {
     @Option(
             names = "--document",
@@ -24,7 +24,7 @@ public final class TextOptions {
         return over(TextFiles.USUAL);
     }
 
-    /** The options, and where they say nothing what a recipe says. */
+    /** Applies the given options on top of the recipe's settings. */
     TextFiles over(TextFiles recipe) {
         return new TextFiles(
                 document == null ? recipe.document() : TextFiles.Document.of(document),

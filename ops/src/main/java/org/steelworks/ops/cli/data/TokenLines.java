@@ -19,7 +19,7 @@ import org.steelworks.core.io.Daemons;
 import org.steelworks.text.StrictUtf8;
 import org.steelworks.text.tokens.Tokenizer;
 
-/** Lines of JSON through a tokenizer, side by side and in order; at most a few batches are in memory. */
+/** Encodes or decodes JSON lines in parallel, and keeps their order. Only a few batches are in memory at a time. */
 final class TokenLines implements AutoCloseable {
     private static final int BATCH_BYTES = 1 << 16;
     private static final int LONGEST_LINE = 1 << 28;
@@ -38,7 +38,10 @@ final class TokenLines implements AutoCloseable {
         this.workers = Executors.newFixedThreadPool(threads, Daemons.named("steel-tokens"));
     }
 
-    /** Reads to the end; what comes before a wrong line is written. */
+    /**
+     * Processes the whole stream. At an invalid line it fails, after writing the batches that precede that line's
+     * batch.
+     */
     void run(InputStream in, PrintWriter out) throws IOException {
         ByteLines input = new ByteLines(in, LONGEST_LINE);
         Deque<Future<String>> waiting = new ArrayDeque<>();

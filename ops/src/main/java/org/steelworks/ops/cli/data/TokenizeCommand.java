@@ -15,7 +15,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** {@code steel tokenize}: texts to token ids and back, line by line. */
+/** {@code steel tokenize}: converts between text and token ids, line by line. */
 @Command(
         name = "tokenize",
         description = "Encode text to token IDs, or decode token IDs with --decode.",

@@ -22,7 +22,7 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code steel tokenizer}: makes a tokenizer of one's own, and looks at one. */
+/** {@code steel tokenizer}: trains or inspects a tokenizer. */
 @Command(
         name = "tokenizer",
         description = "Train a BPE tokenizer on your own text, or inspect a tokenizer.",

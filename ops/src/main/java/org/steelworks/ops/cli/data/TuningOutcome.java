@@ -17,14 +17,14 @@ import org.steelworks.ops.cli.console.ProgressLine;
 import org.steelworks.text.tokens.Tokenizer;
 import picocli.CommandLine.Model.CommandSpec;
 
-/** Converts a fine-tuning set and shows what came of it. */
+/** Converts a fine-tuning dataset, and prints the result. */
 final class TuningOutcome {
-    /** That are told; the file has all. */
+    /** The maximum number of causes to print. The quarantine file has all of them. */
     private static final int CAUSES = 5;
 
     private TuningOutcome() {}
 
-    /** @param tokenizer folder; null where none is named */
+    /** @param tokenizer the tokenizer folder, or null if none was given */
     static TuningReport run(CommandSpec command, TuningConversion.Request request, Path tokenizer) throws IOException {
         PrepareOutcome.requireInputs(request.in());
         if (!request.set().countsTokens()) {

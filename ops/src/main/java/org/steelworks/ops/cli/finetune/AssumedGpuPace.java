@@ -9,7 +9,10 @@ import org.steelworks.core.spec.RunSpec;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.ops.run.finetune.Workload;
 
-/** The time of a step on a cluster's GPUs, which this machine cannot measure. All rates are assumed, for a mid-range card. */
+/**
+ * Estimates the step time on a cluster's GPUs, which this machine cannot measure. All rates are assumed, for a
+ * mid-range card.
+ */
 final class AssumedGpuPace {
     private static final double BF16_FLOPS = 50e12;
     private static final double FP32_FLOPS = 8e12;
@@ -20,7 +23,7 @@ final class AssumedGpuPace {
 
     private static final double DECODING_LAYER_SECONDS = 1.2e-3;
 
-    /** Copying and updating one trained parameter on the host. */
+    /** The time to copy and update one trained parameter on the host. */
     private static final double UPDATE_SECONDS = 1.5e-9;
 
     private static final double COORDINATION_SECONDS = 0.02;

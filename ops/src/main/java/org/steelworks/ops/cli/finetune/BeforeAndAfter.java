@@ -19,9 +19,9 @@ import org.steelworks.ops.cli.console.DisplayWidth;
 import org.steelworks.ops.run.curves.StepMetricsJson;
 
 /**
- * The starting model and the fine-tuned one on the held-out data.
+ * Compares the starting model with the fine-tuned one on the held-out data.
  *
- * @param rewarded whether the scores are mean rewards and not losses
+ * @param rewarded whether the scores are mean rewards rather than losses
  * @param scoreBefore NaN if the run has no validation
  */
 record BeforeAndAfter(

@@ -20,7 +20,7 @@ final class ClusterHardware {
 
     private ClusterHardware() {}
 
-    /** @param busy whether a job runs on it */
+    /** @param busy whether a job is running on the node */
     private record Node(JsonNode figures, int workers, boolean busy) {
         JsonNode processors() {
             return figures.path("processors");

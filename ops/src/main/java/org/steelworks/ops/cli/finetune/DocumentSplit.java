@@ -26,9 +26,9 @@ import org.steelworks.ops.cli.quickstart.HeldOutText;
 import org.steelworks.text.chat.ChatMessage;
 
 /**
- * Plain documents as shards for continued pretraining, without duplicates and with some passages held out.
+ * Splits plain documents into training and held-out shards for continued pretraining, and removes duplicates.
  *
- * @param leftOut duplicates, and rows or files without text
+ * @param leftOut the number of duplicates, plus rows or files without text
  */
 record DocumentSplit(Path folder, long leftOut) {
     static final String TRAIN_SHARDS = "train-shards";
@@ -76,7 +76,7 @@ record DocumentSplit(Path folder, long leftOut) {
         return new DocumentSplit(folder, without + duplicates.get());
     }
 
-    /** Packs both sides, and returns the index of the training text. */
+    /** Packs both splits, and returns the index of the training shards. */
     ShardIndex pack(Path tokenizer, int context) throws IOException {
         boolean small = Files.size(folder.resolve(ExampleSplit.TRAIN)) < SMALL_BYTES;
         int block = Math.min(context, small ? SHORT_SEQUENCE : SEQUENCE) + 1;

@@ -130,7 +130,7 @@ public final class FinetuneCommand implements Callable<Integer> {
     @Mixin
     private DeviceChoice device;
 
-    /** Its options are passed on to {@code steel submit}. */
+    /** These options are forwarded to {@code steel submit}. */
     @Mixin
     private ClusterOptions cluster;
 
@@ -195,7 +195,10 @@ public final class FinetuneCommand implements Callable<Integer> {
                 settings);
     }
 
-    /** Files are named by absolute paths, because the recipe is in another folder. */
+    /**
+     * Parses {@code --reward} into a name or a command. Makes file paths absolute, because the recipe is in another
+     * folder.
+     */
     private List<String> rewardWords() {
         if (reward == null || ObjectiveSpec.Grpo.REWARDS.contains(reward)) {
             return reward == null ? List.of() : List.of(reward);
@@ -286,7 +289,7 @@ public final class FinetuneCommand implements Callable<Integer> {
         return 0;
     }
 
-    /** The starting model's answers, which are generated once. */
+    /** Returns the starting model's answers. They are generated once and cached in the output folder. */
     static HeldOutAnswers answersBefore(
             CommandSpec command, OutputFolder folder, RunSpec.Training run, ModelDevice device, double budget)
             throws IOException, InterruptedException {

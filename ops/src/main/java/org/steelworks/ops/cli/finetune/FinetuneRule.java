@@ -10,21 +10,23 @@ import java.util.stream.Stream;
 import org.steelworks.core.spec.RunKind;
 
 /**
- * Chooses how to fine-tune, from the sizes of the model and the data, the machine's speed and the time.
+ * Chooses the fine-tuning hyperparameters from the model size, the data size, the machine's speed and the time budget.
  *
- * @param method what the user asked for
+ * @param method the method that the user requested
  */
 record FinetuneRule(Model model, Data data, Method method) {
     static final int RANK = 16;
     static final int ALPHA = 32;
 
-    /** Share of the time for one validation, and for one round of held-out answers. Each happens twice. */
+    /**
+     * The fraction of the time budget for one validation, and for one round of held-out answers. Each happens twice.
+     */
     static final double MEASURING = 0.03;
 
     /** A smaller model has learnt too little for an adapter to build on, and needs higher rates. */
     private static final long TOY_PARAMETERS = 10_000_000;
 
-    /** Beyond so many tokens, an adapter's capacity limits what is learnt. */
+    /** Above this token count, an adapter's capacity limits learning. */
     private static final double LORA_TOKENS = 20e6;
 
     /** In a short run, many small steps learn more than a few large ones. */
@@ -47,7 +49,7 @@ record FinetuneRule(Model model, Data data, Method method) {
     /** Answers up to this mean length give little signal per example, so they are repeated more often. */
     private static final int LABEL_TOKENS = 16;
 
-    /** Rates are those for a model of this width. */
+    /** The hidden size to which the base learning rates refer. */
     private static final double BASE_WIDTH = 576;
 
     /** If a model gives its greedy answer with this probability, most groups of samples have equal rewards. */
@@ -60,8 +62,8 @@ record FinetuneRule(Model model, Data data, Method method) {
     }
 
     /**
-     * @param dense false for Steel's mixtures, which take neither packing nor adapters
-     * @param knowsMarkers whether it was trained on the special tokens of the chat format
+     * @param dense false for Steel-LLM's mixture layers, which support neither packing nor adapters
+     * @param knowsMarkers whether the model was trained on the special tokens of the chat format
      */
     record Model(long parameters, int width, int context, boolean dense, boolean knowsMarkers) {
         boolean isToy() {
@@ -70,9 +72,9 @@ record FinetuneRule(Model model, Data data, Method method) {
     }
 
     /**
-     * @param examples for training; blocks for documents
-     * @param lengths in tokens, of a sample of them, ascending
-     * @param answerTokens mean length of an answer
+     * @param examples the number of training examples, or of blocks for documents
+     * @param lengths the token counts of a sample of the examples, ascending
+     * @param answerTokens the mean answer length
      */
     record Data(RunKind kind, long examples, List<Integer> lengths, double answerTokens) {
         int within(double share) {
@@ -81,7 +83,7 @@ record FinetuneRule(Model model, Data data, Method method) {
     }
 
     /**
-     * What decides the time and the memory of a step.
+     * The settings that determine a step's time and memory.
      *
      * @param rows sequences per step
      */
@@ -98,7 +100,7 @@ record FinetuneRule(Model model, Data data, Method method) {
         int gpus();
     }
 
-    /** @param reasons for the user, one line each */
+    /** @param reasons explanations for the user, one line each */
     record Choice(Shape shape, long steps, double rate, long warmup, int validationBatches, List<String> reasons) {}
 
     private record Reasoned(boolean lora, String reason) {}
@@ -109,7 +111,7 @@ record FinetuneRule(Model model, Data data, Method method) {
      * @throws IllegalArgumentException if the examples, the model or one step do not fit
      */
     Choice choose(Machine machine, double budget, double overhead) {
-        // a very short budget is exceeded rather than spent on starting alone
+        // training gets at least half of the budget, even if start-up then makes the command exceed it
         double seconds = Math.max(budget / 2, budget * (1 - 2 * MEASURING) - overhead);
         int batch = batch(maxEpochs() * (double) data.examples());
         Reasoned how = method(machine);
@@ -140,9 +142,9 @@ record FinetuneRule(Model model, Data data, Method method) {
     }
 
     /**
-     * GRPO's sampling temperature.
+     * Returns GRPO's sampling temperature.
      *
-     * @param confidence the usual probability of the starting model's greedy answer
+     * @param confidence the median probability of the starting model's greedy answers
      */
     static double temperature(double confidence) {
         return confidence >= CONFIDENT ? 2 : 1;
@@ -196,7 +198,7 @@ record FinetuneRule(Model model, Data data, Method method) {
                 .orElseThrow();
     }
 
-    /** More epochs memorize the examples. */
+    /** Limits the epochs, so that the model does not memorize the examples. */
     private int maxEpochs() {
         return switch (data.kind()) {
             case SFT -> data.answerTokens() <= LABEL_TOKENS ? 5 : 3;
@@ -205,7 +207,7 @@ record FinetuneRule(Model model, Data data, Method method) {
         };
     }
 
-    /** Examples per step for a run that sees so many: a power of two. */
+    /** Returns the batch size, a power of two, for a run that trains on {@code seen} examples in total. */
     private int batch(double seen) {
         int least =
                 switch (data.kind()) {
@@ -251,7 +253,7 @@ record FinetuneRule(Model model, Data data, Method method) {
                 .orElseThrow(() -> refusal(machine, lora, false));
     }
 
-    /** From the largest micro-batch that leaves work for all GPUs, down to one row. */
+    /** Returns candidate shapes, from the largest micro-batch that keeps all GPUs busy down to one row. */
     private static Stream<Shape> gpuShapes(Shape lean, int gpus) {
         int most = Math.min(lean.rows() / Integer.highestOneBit(gpus), GPU_MICRO_BATCH_TOKENS / lean.length());
         return Stream.iterate(Integer.highestOneBit(Math.max(1, most)), rows -> rows > 0, rows -> rows / 2)
@@ -281,12 +283,15 @@ record FinetuneRule(Model model, Data data, Method method) {
         return machine.shortage(shape).isEmpty();
     }
 
-    /** Per step. On average, half an example's room stays empty in a packed row. */
+    /** Returns the examples per step. On average, a packed row wastes half an example's length. */
     private double examples(Shape shape) {
         return shape.rows() * (shape.packed() ? Math.max(1, shape.length() / meanLength() - 0.5) : 1);
     }
 
-    /** Wider models need lower rates, adapters higher ones, and DPO and GRPO lower ones than imitation. */
+    /**
+     * Returns the learning rate: lower for wider models, higher for adapters, and lower for DPO and GRPO than for
+     * supervised training.
+     */
     private double rate(boolean lora) {
         double narrowness = Math.min(2, BASE_WIDTH / model.width());
         double imitation = lora ? 6e-4 * Math.sqrt(narrowness) : 1e-4 * narrowness;

@@ -14,13 +14,13 @@ import org.steelworks.ops.run.plan.WorkerNeeds;
  * The workers that a fine-tuning run is planned for.
  *
  * @param local false for a cluster
- * @param gpus what each worker has, in the order in which they are used; empty for a run on CPUs
- * @param perMachine the most workers that share a machine
- * @param memoryBytes host memory of the smallest machine
+ * @param gpus each worker's GPU budget, in order of use; empty for a run on CPUs
+ * @param perMachine the maximum number of workers on one machine
+ * @param memoryBytes the host memory of the smallest machine
  * @param cpuBf16 whether all CPUs have bf16 instructions
  */
 record Hardware(boolean local, List<GpuBudget> gpus, int workers, int perMachine, long memoryBytes, boolean cpuBf16) {
-    /** The process of the node. */
+    /** The memory reserved for the node process. */
     private static final long NODE_BYTES = 1L << 30;
 
     /** This machine, with a worker for each of these GPUs, or else with one worker that has all cores. */
@@ -43,7 +43,7 @@ record Hardware(boolean local, List<GpuBudget> gpus, int workers, int perMachine
         return local ? here(List.of()) : new Hardware(false, List.of(), workers, perMachine, memoryBytes, cpuBf16);
     }
 
-    /** Host memory that the fullest machine needs for a run with so many workers. */
+    /** Returns the host memory that the busiest machine needs for a run with {@code count} workers. */
     private long hostBytes(RunSpec.Training run, int count) {
         int length = run.data().sequenceLength();
         MemoryPlan plan = WorkerNeeds.of(
@@ -53,7 +53,7 @@ record Hardware(boolean local, List<GpuBudget> gpus, int workers, int perMachine
         return NODE_BYTES + plan.reference() + Math.min(count, perMachine) * (plan.total() - plan.reference());
     }
 
-    /** The memory that a run with so many workers lacks; empty if it fits. */
+    /** Returns the memory shortage of a run with {@code count} workers, or empty if it fits. */
     Optional<Shortage> shortage(RunSpec.Training run, int count) {
         for (GpuBudget gpu : gpus.subList(0, Math.min(count, gpus.size()))) {
             long needed = WorkerNeeds.onGpu(run, run.data().sequenceLength()).plannedBytes();

@@ -32,11 +32,11 @@ import org.steelworks.text.chat.template.value.RefusedConversation;
 /**
  * A model's greedy answers to held-out questions.
  *
- * @param scored whether the expected answers are short enough for exact matches to mean something
- * @param maxTokens of an answer, without its reasoning
+ * @param scored whether the expected answers are short enough for exact matches to be meaningful
+ * @param maxTokens the token limit of an answer, excluding its reasoning
  */
 record HeldOutAnswers(boolean scored, int maxTokens, List<Answer> answers) {
-    /** Answers that are shown, and generated even if the time is up. */
+    /** The number of answers to show. They are generated even if the time is up. */
     static final int SHOWN = 3;
 
     private static final int BATCH = 8;
@@ -46,17 +46,17 @@ record HeldOutAnswers(boolean scored, int maxTokens, List<Answer> answers) {
     /** A model may reason for this long even if the expected answers have no reasoning. */
     private static final int MIN_REASONING_TOKENS = 512;
 
-    /** Room for the end token, and to see that an answer is too long. */
+    /** Extra tokens for the end token, and to detect that an answer is too long. */
     private static final int SPARE_TOKENS = 8;
 
     /**
-     * @param question its index among the held-out questions
-     * @param text with its reasoning, including an opening tag that the prompt wrote
-     * @param probability that the model gives the whole answer
+     * @param question the index among the held-out questions
+     * @param text the answer with its reasoning, including an opening tag from the prompt
+     * @param probability the model's probability of the whole answer
      */
     record Answer(int question, String text, int tokens, double probability) {}
 
-    /** The starting model answers as many questions as fit into the time. */
+    /** Generates the starting model's answers to as many questions as fit into the time. */
     static HeldOutAnswers before(
             Path path, RunSpec.Training run, ModelDevice device, List<ExampleSplit.Question> questions, double seconds)
             throws IOException, InterruptedException {
@@ -87,7 +87,7 @@ record HeldOutAnswers(boolean scored, int maxTokens, List<Answer> answers) {
         }
     }
 
-    /** Another model answers the same questions. */
+    /** Generates another model's answers to the same questions. */
     HeldOutAnswers after(Path path, RunSpec.Training run, List<ExampleSplit.Question> questions)
             throws IOException, InterruptedException {
         try (LanguageModel model = load(path, run, DeviceChoice.forAnswers(run))) {
@@ -99,7 +99,7 @@ record HeldOutAnswers(boolean scored, int maxTokens, List<Answer> answers) {
         }
     }
 
-    /** Answers that equal the expected one, apart from reasoning and white space around them. */
+    /** Counts the answers that equal the expected one, ignoring reasoning and surrounding white space. */
     long exact(List<ExampleSplit.Question> questions) {
         return answers.stream()
                 .filter(answer ->

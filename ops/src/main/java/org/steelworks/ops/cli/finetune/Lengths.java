@@ -16,10 +16,10 @@ import org.steelworks.ops.run.finetune.TuningExamples;
 import org.steelworks.text.tokens.Tokenizer;
 
 /**
- * The lengths of examples in tokens, however long they are.
+ * The token counts of examples, measured without truncation.
  *
- * @param all ascending; a pair counts with its longer side
- * @param answer mean number of tokens that count in the loss
+ * @param all the lengths in ascending order; a preference pair counts its longer side
+ * @param answer the mean number of tokens that count in the loss
  */
 record Lengths(List<Integer> all, double answer) {
     private static final int UNLIMITED = 1 << 28;

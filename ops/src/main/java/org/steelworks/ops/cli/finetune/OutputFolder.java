@@ -40,7 +40,7 @@ record OutputFolder(Path dir) {
         return split().resolve("before.json");
     }
 
-    /** It also marks the split folder as this command's. */
+    /** The stored request. Its presence also shows that this command created the split folder. */
     private Path request() {
         return split().resolve("request.txt");
     }
@@ -72,7 +72,7 @@ record OutputFolder(Path dir) {
         Files.writeString(request(), request.identity());
     }
 
-    /** Removes what {@link #begin} created. */
+    /** Removes the folders that {@link #begin} created. */
     void discard() throws IOException {
         new DirectoryStore(dir).delete(SPLIT);
         try (Stream<Path> left = Files.list(dir)) {
@@ -82,7 +82,7 @@ record OutputFolder(Path dir) {
         }
     }
 
-    /** Writes a file so that a crash leaves all of it or nothing. */
+    /** Writes a file atomically. */
     static void publish(Path file, String text) throws IOException {
         new AtomicPublish(new DirectoryStore(file.getParent()))
                 .file("", file.getFileName().toString(), text.getBytes(StandardCharsets.UTF_8));

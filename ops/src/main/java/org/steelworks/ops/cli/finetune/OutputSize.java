@@ -9,7 +9,7 @@ import org.steelworks.gpu.plan.GpuBudget;
 record OutputSize(RunSpec.Training run) {
     private static final long LARGE_PARAMETERS = 1_000_000_000;
 
-    /** Weights and two moments. */
+    /** Bytes per parameter: the weight and two optimizer moments. */
     private static final int CHECKPOINT_BYTES = 3 * Float.BYTES;
 
     /** A large model that a GPU computes in bf16 gains little from an export of twice the size. */
@@ -19,7 +19,7 @@ record OutputSize(RunSpec.Training run) {
                 && table().base().elements() > LARGE_PARAMETERS;
     }
 
-    /** @throws IllegalArgumentException if the last checkpoint and the export do not fit into so many bytes */
+    /** @throws IllegalArgumentException if the last checkpoint and the export need more than {@code free} bytes */
     void require(long free) {
         long needed = table().elements() * CHECKPOINT_BYTES
                 + table().base().elements() * (exportsBf16() ? Short.BYTES : Float.BYTES);

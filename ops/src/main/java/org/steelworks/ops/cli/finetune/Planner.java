@@ -65,10 +65,13 @@ final class Planner implements FinetuneRule.Machine {
     /** The length of completions if the starting model is too large to try on this machine. */
     private static final int ASSUMED_NEW_TOKENS = 256;
 
-    /** The probe leaves out the time that a worker waits for the node, and its few layers stay in the CPU's cache. */
+    /**
+     * Corrects the probe's step time, which is too low: it omits waiting for the node, and its few layers stay in the
+     * CPU cache.
+     */
     private static final double OPTIMISM = 1.15;
 
-    /** The same for GRPO, as measured with SmolLM2-135M. */
+    /** The correction for GRPO, as measured with SmolLM2-135M. */
     private static final double GRPO_OPTIMISM = 1.6;
 
     private static final int COMPLETIONS = 8;
@@ -87,7 +90,7 @@ final class Planner implements FinetuneRule.Machine {
     private RunKind kind;
     private int layers;
 
-    /** What differs between the recipe and the one that is measured. */
+    /** Recipe overrides that apply only while measuring. */
     private List<String> probed = List.of();
 
     /**
@@ -126,7 +129,8 @@ final class Planner implements FinetuneRule.Machine {
         requireDisk(first.training());
         HubRecipes.download(command, first);
         if (local) {
-            // Bad input is refused by now. The exported model will need about as long for its answers.
+            // All input is validated by now. The exported model will take about as long to answer, so this time counts
+            // twice.
             double began = elapsed();
             Invocation.of(command).note("Answering held-out questions with the starting model");
             FinetuneCommand.answersBefore(
@@ -293,7 +297,10 @@ final class Planner implements FinetuneRule.Machine {
                 .withAll(kind == RunKind.GRPO ? List.of("grpo.new_tokens=1") : List.of()));
     }
 
-    /** The user's own template stays. So does the model's with {@code --full}, which can learn the end token from given answers. */
+    /**
+     * Whether the plain template may be chosen. It never replaces the user's choice. With {@code --full}, it does not
+     * replace the model's template either, because full training on given answers can learn the end token.
+     */
     private boolean mayUsePlain(Recipe recipe) {
         return TemplateDefault.applies(recipe)
                 && (request.method() != FinetuneRule.Method.FULL || kind == RunKind.GRPO);
@@ -309,7 +316,7 @@ final class Planner implements FinetuneRule.Machine {
 
     private void addObjective() {
         if (kind == RunKind.DPO) {
-            // precomputing would score all pairs, also those that the time does not reach
+            // precomputing the reference would score all pairs, including those that the run has no time for
             draft = draft.with("dpo.beta", 0.1).with("dpo.sft_weight", 0.5).with("dpo.keep_reference", false);
         } else if (kind == RunKind.GRPO) {
             boolean builtIn = ObjectiveSpec.Grpo.REWARDS.contains(String.join(" ", request.reward()));
@@ -338,7 +345,10 @@ final class Planner implements FinetuneRule.Machine {
         }
     }
 
-    /** A default system prompt teaches nothing, and can be half of a short example. The export keeps the empty one. */
+    /**
+     * Empties the default system prompt if that saves enough tokens. It teaches nothing, and can be half of a short
+     * example. The export keeps the empty prompt.
+     */
     private Lengths withEmptySystem(Lengths usual) throws IOException {
         RecipeDraft without = draft.withText("data.system", "");
         Lengths shorter;
@@ -435,7 +445,7 @@ final class Planner implements FinetuneRule.Machine {
                 model.maxPositions(),
                 !model.feedForward().mixesPositions(),
                 knowsMarkers);
-        // a toy model's products are too small to gain from threads, or from a CPU's bf16
+        // a toy model's matmuls are too small to gain from threads, or from a CPU's bf16
         boolean mixed = !size.isToy() && hardware.cpuBf16();
         // one worker with all cores holds the model once, and a small batch has no work for a second one
         int threads = size.isToy() ? 1 : Runtime.getRuntime().availableProcessors();
@@ -451,7 +461,7 @@ final class Planner implements FinetuneRule.Machine {
         return new FinetuneRule(size, data, request.method());
     }
 
-    /** With as many workers as have work and memory. */
+    /** Applies the shape to the draft, with as many workers as the batch and the memory allow. */
     private RecipeDraft shaped(FinetuneRule.Shape shape) {
         int microBatches = shape.rows() / shape.microBatch();
         // a cluster may get more workers later

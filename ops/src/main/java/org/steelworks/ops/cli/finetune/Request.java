@@ -7,13 +7,13 @@ import java.util.TreeMap;
 import org.steelworks.core.spec.FieldRole;
 
 /**
- * What the user asked for.
+ * The user's options for {@code steel finetune}.
  *
  * @param model a hub name or an absolute path
  * @param data absolute paths
- * @param columns those that the user named
+ * @param columns the columns that the user named
  * @param reward the name of a built-in function, or a program with its arguments; empty without GRPO
- * @param settings recipe keys that replace the choices, each {@code key=value}
+ * @param settings recipe overrides, each {@code key=value}
  */
 record Request(
         String model,

@@ -5,10 +5,10 @@ import java.util.Optional;
 import org.steelworks.gpu.plan.GpuBudget;
 
 /**
- * Memory that a run lacks.
+ * Describes why a run does not fit into memory.
  *
- * @param sizes what it needs and what there is
- * @param otherwise remedies besides less work; may be empty
+ * @param sizes the required and available memory, as text
+ * @param otherwise remedies other than a smaller workload; may be empty
  */
 record Shortage(String sizes, String otherwise) {
     /** Empty if the memory is enough. */

@@ -33,7 +33,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParseResult;
 import picocli.CommandLine.Spec;
 
-/** {@code steel bench}: measures this machine, alone or beside PyTorch in the same run. */
+/** {@code steel bench}: benchmarks this machine, optionally paired with a baseline such as PyTorch. */
 @Command(
         name = "bench",
         description = "Benchmark training, inference and data processing. --baseline compares with PyTorch and"
@@ -298,7 +298,7 @@ public final class BenchCommand implements Runnable {
                                 pairing::progress)::run);
     }
 
-    /** A model that every program knows: Qwen2's architecture. */
+    /** The options for a Qwen2-architecture model, which every baseline supports. */
     static final class Known {
         private static final int HEAD = 64;
         private static final int POSITIONS = 1024;

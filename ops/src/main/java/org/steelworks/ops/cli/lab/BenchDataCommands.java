@@ -15,7 +15,7 @@ import picocli.CommandLine.Option;
 final class BenchDataCommands {
     private BenchDataCommands() {}
 
-    /** What is worked through. */
+    /** The options for the benchmark's input corpus. */
     static final class CorpusOptions {
         @Option(
                 names = "--in",
@@ -71,7 +71,7 @@ final class BenchDataCommands {
         }
     }
 
-    /** Which tokenizer. */
+    /** The option for the tokenizer. */
     static final class TokenizerOptions {
         @Option(
                 names = "--tokenizer",

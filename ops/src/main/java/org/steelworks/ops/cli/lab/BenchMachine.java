@@ -13,12 +13,12 @@ import org.steelworks.core.io.ChildProcess;
 import org.steelworks.ops.platform.machine.MachineFacts;
 
 /**
- * What a figure was measured on.
+ * The machine and commit that a benchmark ran on.
  *
- * @param processor name of it, and what of its instructions matters to kernels
- * @param cores that this process may use
- * @param memoryBytes of the machine
- * @param commit of the checkout, {@code unknown} where it is none
+ * @param processor the CPU's name, with the instruction sets that matter to the kernels
+ * @param cores the number of cores that this process may use
+ * @param memoryBytes the machine's total memory
+ * @param commit the checkout's commit, or {@code unknown} outside a Git checkout
  */
 record BenchMachine(String processor, int cores, long memoryBytes, String commit) {
     private static final List<String> INSTRUCTIONS =

@@ -13,7 +13,10 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** Options of every bench, and how it is run: in a folder of its own, with a report on the machine. */
+/**
+ * The options and runner that all benchmarks share. Runs a benchmark in a temporary folder, and adds the machine's
+ * details to its report.
+ */
 final class BenchPairs {
     private static final int PAIRS = 5;
 
@@ -44,7 +47,7 @@ final class BenchPairs {
     @Option(names = "--json", description = "Print JSON.")
     private boolean json;
 
-    /** What one bench does in a folder of its own. */
+    /** A benchmark that runs in a temporary folder and returns its report. */
     interface Measurement {
         ObjectNode run(Path folder) throws IOException;
     }
@@ -61,17 +64,20 @@ final class BenchPairs {
         return pairs == null ? byDefault : pairs;
     }
 
-    /** The PyTorch baseline; null for none. */
+    /** Returns the PyTorch baseline, or null without {@code --baseline}. */
     TorchBaseline torch() {
         return baseline ? new TorchBaseline(python, script("torch_baseline.py")) : null;
     }
 
-    /** Programs that load an exported model; null for none. */
+    /** Returns the baseline for tools that load an exported model, or null without {@code --baseline}. */
     TorchBaseline programs() {
         return baseline ? new TorchBaseline(python, script("model_baseline.py")) : null;
     }
 
-    /** The baseline with transformers, also without {@code --baseline} where Python has it; null otherwise. */
+    /**
+     * Returns the transformers baseline if it is installed, even without {@code --baseline}. Otherwise returns null, or
+     * fails if {@code --baseline} was given.
+     */
     TorchBaseline transformers() throws IOException {
         Path file = script("model_baseline.py");
         if (baseline || Files.isReadable(file)) {

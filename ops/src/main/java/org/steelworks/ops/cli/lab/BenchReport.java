@@ -5,7 +5,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.PrintWriter;
 import java.util.Locale;
 
-/** The report of a bench as text: one line a figure, nested parts indented. */
+/** Prints a benchmark report as text, with one value per line and nested objects indented. */
 final class BenchReport {
     private static final int NAME_WIDTH = 26;
     private static final String RANGE = "_range";

@@ -21,7 +21,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code steel bench s3}: one file to object storage and back. */
+/** {@code steel bench s3}: times the upload and download of one file. */
 @Command(
         name = "s3",
         description = "Upload a file to S3, download it again, and compare. Both copies are then deleted.",

@@ -37,7 +37,9 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** {@code steel drill campaign}: faults at random in a lab, and the hash beside that of a run that nothing happened to. */
+/**
+ * {@code steel drill campaign}: injects random faults into a lab run, and compares its hash with a fault-free run's.
+ */
 @Command(
         name = "campaign",
         description = "Chaos test: inject random faults into a training run in a new lab, and check that the result"
@@ -129,7 +131,7 @@ final class DrillCampaignCommand implements Callable<Integer> {
 
     private record Disturbed(Path dir, Path recipe, long steps, Outcome outcome) {}
 
-    /** The lab ends with its run, and leaves the processors to the calm one. */
+    /** Runs the campaign, then shuts the lab down to free the CPUs for the reference run. */
     private Disturbed inLab(List<Fault> plan, PrintWriter err) throws IOException, InterruptedException {
         try (LabCluster lab = new LabCluster(dir.resolve("lab"), LabCommand.launcher(), 1)) {
             for (int i = 0; i < machines; i++) {
@@ -167,7 +169,7 @@ final class DrillCampaignCommand implements Callable<Integer> {
 
     private record Outcome(List<Observed> faults, TimeBudget time, Map<ProcessorUse, Double> processor) {}
 
-    /** @param warm when the warm-up ended */
+    /** @param warm the campaign time at which the warm-up ended, in seconds */
     private Outcome suffer(LabCluster lab, Campaign campaign, List<Fault> plan, StepClock steps, double warm)
             throws IOException, InterruptedException {
         try (ProcessorProfile profile = new ProcessorProfile(lab::processes)) {
@@ -185,7 +187,7 @@ final class DrillCampaignCommand implements Callable<Integer> {
         }
     }
 
-    /** Something that may fail while machines start. */
+    /** A condition whose check may throw while machines are starting. */
     private interface Condition {
         boolean holds() throws IOException;
     }
@@ -240,7 +242,7 @@ final class DrillCampaignCommand implements Callable<Integer> {
         });
     }
 
-    /** Trains as many steps again, alone and undisturbed. */
+    /** Trains a fault-free single-worker run of the same length, and builds the report that compares the two. */
     private CampaignReport report(Disturbed disturbed) throws IOException {
         Path run = disturbed.dir();
         long last = disturbed.steps();

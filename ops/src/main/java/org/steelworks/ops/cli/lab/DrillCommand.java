@@ -29,7 +29,7 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code steel drill}: breaks something on purpose and says what was promised and what came of it. */
+/** {@code steel drill}: injects one fault, and prints the promised and the observed recovery. */
 @Command(
         name = "drill",
         description = "Inject one fault, and compare the promised recovery with the observed one.",
@@ -48,7 +48,7 @@ import picocli.CommandLine.Spec;
 public final class DrillCommand implements Runnable {
     private static final String HERE = "A worker such as node-1/w0, or a node. It must run on this machine.";
 
-    /** How long a fault lasts. */
+    /** The option for a fault's duration. */
     static final class Lasting {
         @Option(
                 names = "--for",
@@ -59,7 +59,7 @@ public final class DrillCommand implements Runnable {
         private TimeSpan time;
     }
 
-    /** The link of a machine in a lab. */
+    /** The options that select a lab machine's network link. */
     static final class Link {
         @Parameters(paramLabel = "MACHINE", description = "Lab machine, such as machine-2.")
         private String machine;
@@ -167,7 +167,9 @@ public final class DrillCommand implements Runnable {
         return watch.follow(link.harm("slow " + machine + " " + rate, machine), lasting.time);
     }
 
-    /** The loss of a control node has a promise of its own, however it comes about. */
+    /**
+     * Starts watching the recovery. Any fault that takes out a control node gets the control-node recovery deadline.
+     */
     private DrillWatch watch(ApiClient client, DrillTarget target, FaultKind kind) {
         boolean control = target.control() && kind != FaultKind.SLOW_MACHINE;
         return new DrillWatch(client, target.jobs(), control ? FaultKind.KILL_CONTROL : kind, this::say);

@@ -8,13 +8,13 @@ import org.steelworks.ops.lab.LabCluster;
 import org.steelworks.ops.node.process.WorkerProcesses;
 
 /**
- * The worker or node that a drill is aimed at, as the cluster's status shows it.
+ * The worker or node that a drill targets, taken from the cluster's status.
  *
- * @param workers it itself, or those of the node
- * @param control whether it is a node that can have the jobs
+ * @param workers the target worker, or all workers of the target node
+ * @param control whether the target is a control node
  */
 record DrillTarget(String name, List<JsonNode> workers, boolean control) {
-    /** @throws CommandFailure where the cluster has nothing of that name with a worker */
+    /** @throws CommandFailure if there is no such worker, and no such node with workers */
     static DrillTarget find(JsonNode status, String name) {
         List<JsonNode> workers = new ArrayList<>(with(status.path("workers"), "id", name));
         workers.addAll(with(status.path("workers"), "node", name));
@@ -49,7 +49,7 @@ record DrillTarget(String name, List<JsonNode> workers, boolean control) {
         return !name.contains("/");
     }
 
-    /** Those that it works for. */
+    /** Returns the jobs that the target's workers are running. */
     List<String> jobs() {
         return workers.stream()
                 .map(worker -> worker.path("job").asText(""))
@@ -59,14 +59,14 @@ record DrillTarget(String name, List<JsonNode> workers, boolean control) {
     }
 
     /**
-     * Its processes, that of a node first.
+     * Returns the target's processes. For a node, the node process comes first.
      *
-     * @throws CommandFailure where it runs on another machine
+     * @throws CommandFailure if the target runs on another machine
      */
     List<ProcessHandle> processes() {
         List<ProcessHandle> found = new ArrayList<>();
         for (JsonNode worker : workers) {
-            // machines that start alike give out the same process ids
+            // check the process's identity, because identical machines assign the same process ids
             ProcessHandle.of(worker.path("pid").asLong(-1))
                     .filter(process ->
                             WorkerProcesses.is(process, worker.path("id").asText()))
@@ -85,9 +85,9 @@ record DrillTarget(String name, List<JsonNode> workers, boolean control) {
     }
 
     /**
-     * Its number in a lab.
+     * Returns the target's machine number in a lab.
      *
-     * @throws CommandFailure where it is no machine of one
+     * @throws CommandFailure if the target is not a lab machine
      */
     int machine() {
         return LabCluster.machine(name)

@@ -16,17 +16,20 @@ import org.steelworks.ops.cli.console.TimeSpan;
 import org.steelworks.ops.lab.drill.Damage;
 import org.steelworks.ops.lab.drill.FaultKind;
 
-/** How jobs go on after a fault, as the API shows it. Made just before the fault; used once, by one thread. */
+/**
+ * Polls the API to measure how jobs recover from a fault. Create it just before the fault, and use it once from one
+ * thread.
+ */
 final class DrillWatch {
     private static final long PATIENCE_MS = 180_000;
     private static final long LOOK_MS = 20;
-    /** Steps that were decided before the fault have reached the API after so long. */
+    /** The time within which steps decided before the fault appear in the API. */
     private static final long REPORTED_MS = 1_500;
 
     private final ApiClient client;
     private final FaultKind kind;
     private final Consumer<String> out;
-    /** Jobs that have not gone on yet, with their generation before the fault. */
+    /** The jobs that have not recovered yet, with their generation before the fault. */
     private final Map<String, Long> waiting = new LinkedHashMap<>();
 
     private final Map<String, Long> stepBefore = new HashMap<>();
@@ -41,9 +44,11 @@ final class DrillWatch {
         this.beganNs = System.nanoTime();
     }
 
-    /** Follows a fault that is mended after its time, whatever the cluster does meanwhile; gives the exit code. */
+    /**
+     * Watches a fault that is undone after the given time, regardless of the cluster's state. Returns the exit code.
+     */
     int follow(Damage damage, TimeSpan time) throws IOException, InterruptedException {
-        // on another thread, for a node that stands still holds up whoever asks it
+        // undo the fault on another thread, because polling a paused node blocks
         CompletableFuture<IOException> mended = CompletableFuture.supplyAsync(
                 () -> {
                     try {
@@ -64,7 +69,7 @@ final class DrillWatch {
         }
     }
 
-    /** Says the promise, and for each job when it went on; gives the exit code. */
+    /** Prints the promised recovery and each job's actual recovery time. Returns the exit code. */
     int follow() throws InterruptedException {
         if (waiting.isEmpty()) {
             out.accept("observed: it was not working on a job");
@@ -96,7 +101,7 @@ final class DrillWatch {
         if (elapsedMs < REPORTED_MS || !stepBefore.containsKey(job)) {
             stepBefore.put(job, step);
         }
-        // a step is reported once the next one is decided, so the first may be of before the fault
+        // a step is reported once the next one is decided, so the first new one may predate the fault
         boolean sameMembers = step > stepBefore.get(job) + 1;
         if (now.path("step_generation").asLong(now.path("generation").asLong()) <= waiting.get(job) && !sameMembers) {
             return false;

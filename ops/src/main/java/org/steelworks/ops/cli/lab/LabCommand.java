@@ -24,7 +24,7 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code steel lab}: a cluster of several machines on this one, to try, break and learn with. */
+/** {@code steel lab}: simulates a multi-machine cluster on this machine, for trying out commands and faults. */
 @Command(
         name = "lab",
         description =
@@ -120,7 +120,7 @@ public final class LabCommand implements Runnable {
                 end.get(1, TimeUnit.SECONDS);
                 return;
             } catch (TimeoutException e) {
-                // not told to end
+                // no shutdown signal yet; keep waiting
             }
         }
         if (!cluster.serves()) {
@@ -183,7 +183,7 @@ public final class LabCommand implements Runnable {
         return ask(dir, "add 0");
     }
 
-    /** Leads from a file into the network of the machine that this runs on. */
+    /** Forwards connections from a Unix socket into the network of the lab machine that runs this command. */
     @Command(name = "relay", hidden = true)
     int relay(@Parameters Path socket) throws IOException, InterruptedException, ExecutionException {
         try (Relay relay = LabCluster.relay(socket)) {

@@ -4,7 +4,7 @@ import org.steelworks.ops.cli.console.CommandFailure;
 import org.steelworks.ops.lab.LinkRate;
 import picocli.CommandLine.Option;
 
-/** How slow the network of a machine is to be. */
+/** The option for a machine's bandwidth limit. */
 final class RateOption {
     @Option(
             names = "--rate",

@@ -41,7 +41,7 @@ public final class ChatCommand implements Callable<Integer> {
             /save FILE     append the conversation to FILE as a line of JSON
             /exit          end the chat
             """;
-    /** Share of the model's longest sequence that is left for an answer, at least. */
+    /** The context length divided by this is reserved for the answer, unless {@code --max-new-tokens} is smaller. */
     private static final int ROOM = 4;
 
     @Spec

@@ -13,18 +13,21 @@ import org.jline.terminal.Terminal;
 import org.jline.terminal.TerminalBuilder;
 import org.steelworks.ops.cli.console.Streams;
 
-/** What a user types, line by line: on a terminal with editing and history, else as it comes. A line that ends with a backslash goes on. */
+/**
+ * Reads the user's chat messages. A terminal gets line editing and history. A line that ends with a backslash continues
+ * on the next line.
+ */
 abstract class ChatInput implements AutoCloseable {
     private static final String MORE = "\\";
 
-    /** @param interrupted is set when the user wants an answer to end */
+    /** @param interrupted set when the user presses Ctrl-C to stop an answer */
     static ChatInput of(Streams streams, AtomicBoolean interrupted) throws IOException {
         return streams.in() == System.in && System.console() != null
                 ? new OnTerminal(interrupted)
                 : new FromPipe(new BufferedReader(new InputStreamReader(streams.in(), StandardCharsets.UTF_8)));
     }
 
-    /** The next message; null at the end. */
+    /** Returns the next message, or null at the end of the input. */
     final String next() throws IOException {
         StringBuilder message = new StringBuilder();
         String line = line("> ");
@@ -37,10 +40,10 @@ abstract class ChatInput implements AutoCloseable {
                 : message.append(line == null ? "" : line).toString();
     }
 
-    /** Null at the end. */
+    /** Returns the next line, or null at the end of the input. */
     abstract String line(String prompt) throws IOException;
 
-    /** Whether somebody reads along. */
+    /** Whether the input is an interactive terminal. */
     abstract boolean watched();
 
     @Override
@@ -55,7 +58,7 @@ abstract class ChatInput implements AutoCloseable {
             terminal.handle(Terminal.Signal.INT, signal -> interrupted.set(true));
             reader = LineReaderBuilder.builder()
                     .terminal(terminal)
-                    // an exclamation mark is one
+                    // treat "!" literally, not as history expansion
                     .option(LineReader.Option.DISABLE_EVENT_EXPANSION, true)
                     .build();
         }
@@ -103,7 +106,7 @@ abstract class ChatInput implements AutoCloseable {
 
         @Override
         public void close() {
-            // standard input is the process's
+            // standard input belongs to the process, so it stays open
         }
     }
 }

@@ -14,9 +14,9 @@ import org.steelworks.eval.task.answer.FinalAnswer;
 import org.steelworks.text.chat.ChatMessage;
 import org.steelworks.text.chat.Reasoning;
 
-/** What was said in a chat, oldest first. */
+/** The message history of a chat, oldest first. */
 final class Conversation {
-    /** Counts the tokens of messages as the model reads them. */
+    /** Counts the tokens of messages after the chat template is applied. */
     @FunctionalInterface
     interface Length {
         int of(List<ChatMessage> messages) throws IOException;
@@ -25,7 +25,7 @@ final class Conversation {
     private static final String ASSISTANT = "assistant";
 
     private final List<ChatMessage> turns = new ArrayList<>();
-    /** Null for the model's own. */
+    /** The system prompt, or null for the model's default. */
     private String system;
 
     Conversation(String system) {
@@ -33,9 +33,9 @@ final class Conversation {
     }
 
     /**
-     * Begins anew.
+     * Clears the history.
      *
-     * @param newSystem null for the model's own
+     * @param newSystem the system prompt, or null for the model's default
      */
     void reset(String newSystem) {
         system = newSystem;
@@ -61,7 +61,7 @@ final class Conversation {
         turns.add(new ChatMessage(ASSISTANT, cutOff ? text + "\n" + Reasoning.CLOSE : text));
     }
 
-    /** Takes back what was said last. */
+    /** Removes the last message. */
     void takeBack() {
         turns.remove(turns.size() - 1);
     }
@@ -76,9 +76,9 @@ final class Conversation {
     }
 
     /**
-     * Forgets the oldest turns until the rest has at most so many tokens; the last message stays in any case.
+     * Drops the oldest turns until the conversation has at most {@code most} tokens. Always keeps the last message.
      *
-     * @return how many messages were forgotten
+     * @return the number of messages dropped
      */
     int fit(Length length, int most) throws IOException {
         int forgotten = 0;
@@ -91,7 +91,7 @@ final class Conversation {
         return forgotten;
     }
 
-    /** Appends it to a file as one line, in the form in which models are fine-tuned. */
+    /** Appends the conversation to a file as one JSON line, in the fine-tuning format. */
     void save(Path file) throws IOException {
         ObjectNode line = JsonNodeFactory.instance.objectNode();
         ArrayNode messages = line.putArray("messages");

@@ -11,7 +11,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** What a command computes on, in its own process. */
+/** The device and thread options of a command that computes in its own process. */
 final class DeviceOptions {
     @Option(
             names = "--device",
@@ -30,7 +30,7 @@ final class DeviceOptions {
 
     private boolean announced;
 
-    /** In fp32. */
+    /** Returns the selected device with fp32 precision. */
     ModelDevice chosen() {
         return chosen(TrainSpec.Precision.FP32);
     }

@@ -212,7 +212,7 @@ public final class EvalCommand implements Callable<Integer> {
         }
     }
 
-    /** @param heading of the scores; empty for none */
+    /** @param heading the line to print above the scores; empty for none */
     private void evaluate(EvalSpec wanted, String heading) throws IOException {
         ScoreReport report = score(spec, wanted);
         PrintWriter err = spec.commandLine().getErr();
@@ -240,7 +240,7 @@ public final class EvalCommand implements Callable<Integer> {
         return report;
     }
 
-    /** They belong to this command alone: picocli would ask for them before rescore, too. */
+    /** Checks the required options here, because picocli would require them for subcommands such as rescore too. */
     private void requireOptions() {
         List<String> missing = Stream.of("--model", "--tasks", "--data", "--out")
                 .filter(option -> spec.findOption(option).getValue() == null)

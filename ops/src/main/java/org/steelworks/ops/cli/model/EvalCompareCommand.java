@@ -25,7 +25,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code steel eval compare}: two evaluations, question by question. */
+/** {@code steel eval compare}: compares two evaluations question by question. */
 @Command(
         name = "compare",
         description = "Compare two evaluations question by question.",

@@ -35,7 +35,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code steel export}: a checkpoint as a Hugging Face folder or a GGUF file. */
+/** {@code steel export}: writes a checkpoint as a Hugging Face folder or a GGUF file. */
 @Command(
         name = "export",
         description = "Export a checkpoint as a Hugging Face model folder (safetensors), or as a GGUF file for"
@@ -241,7 +241,10 @@ public final class ExportCommand implements Callable<Integer> {
         return tokenizer;
     }
 
-    /** The first that the model was trained with, or null where there is none at all. */
+    /**
+     * Returns the first tokenizer folder of the run that matches the model, or null if the run has none. Fails if none
+     * matches.
+     */
     private Path runsTokenizer(ModelFolder model) throws IOException {
         List<Path> places = new ArrayList<>();
         if (!Files.exists(checkpoint.resolve("config.json"))) {

@@ -7,7 +7,7 @@ import org.steelworks.ops.cli.console.CommandFailure;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** Where and in which precision a command runs a trained model. */
+/** The device, precision and quantization options for inference. */
 final class InferenceOptions {
     @Mixin
     private DeviceOptions device;

@@ -29,7 +29,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** {@code steel logits}: a model's numbers for given tokens. */
+/** {@code steel logits}: computes a model's logits, loss and gradients for given tokens. */
 @Command(
         name = "logits",
         description =

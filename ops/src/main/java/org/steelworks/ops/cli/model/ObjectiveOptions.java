@@ -23,7 +23,7 @@ import org.steelworks.ops.cli.console.CommandFailure;
 import org.steelworks.ops.cli.console.HubArguments;
 import picocli.CommandLine.Option;
 
-/** An update of fine-tuning on given rows, as {@code steel logits} computes it. */
+/** The {@code --objective} options of {@code steel logits}, which compute a fine-tuning loss on given rows. */
 final class ObjectiveOptions {
     private static final List<String> TENSORS = List.of(
             UpdateRows.IDS,
@@ -53,7 +53,7 @@ final class ObjectiveOptions {
             description = "Set a recipe key of the objective, such as grpo.clip=0.1; may be repeated.")
     private List<String> sets = new ArrayList<>();
 
-    /** Whether an objective is asked for; refuses options that mean nothing without one. */
+    /** Whether {@code --objective} was given. Rejects options that require it if it was not. */
     boolean given() {
         if (kind == null && (reference != null || !sets.isEmpty())) {
             throw usage("--reference and --set require --objective: add --objective sft, dpo or grpo");
@@ -81,7 +81,7 @@ final class ObjectiveOptions {
         return RecipeReader.objective(asked, sets);
     }
 
-    /** Loss, log-probabilities and, where asked for, gradients of the rows in a file. */
+    /** Computes the loss, the log-probabilities and optionally the gradients for the rows in a file. */
     List<HostTensor> compute(Path model, Path in, boolean grads, ModelDevice on) throws IOException {
         ObjectiveSpec objective = objective();
         UpdateRows rows = rows(objective.kind(), in);

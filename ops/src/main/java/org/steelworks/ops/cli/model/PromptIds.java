@@ -14,8 +14,9 @@ import org.steelworks.core.digest.CanonicalJson;
 import org.steelworks.core.tensor.HostTensor;
 
 /**
- * Reads prompts as token ids: a JSON list of ids, an object with {@code ids} or {@code input_ids}, a list of such lists,
- * or one of these a line; or a safetensors file with {@code input_ids}, [S] or [prompts, S].
+ * Reads prompts as token ids. A JSON file holds a list of ids, a list of such lists, or an object with {@code ids} or
+ * {@code input_ids}, either once or once per line. A safetensors file holds {@code input_ids} of shape [S] or [prompts,
+ * S].
  */
 final class PromptIds {
     private final Path file;

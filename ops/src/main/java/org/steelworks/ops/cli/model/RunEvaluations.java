@@ -13,14 +13,14 @@ import org.steelworks.ops.run.scores.CheckpointSeries;
 import org.steelworks.ops.run.scores.NextCheckpoint;
 
 /**
- * Evaluates the checkpoints of a run one after another, as they appear, until the run has ended.
+ * Evaluates the checkpoints of a run as they appear, until the run has ended.
  *
- * @param wanted with the run's folder as the model
+ * @param wanted the evaluation, with the run's folder as the model
  */
 record RunEvaluations(EvalSpec wanted, PrintWriter err, One one) {
     private static final long LOOK_EVERY_NS = TimeUnit.SECONDS.toNanos(2);
 
-    /** Evaluates one of them. */
+    /** Evaluates one checkpoint. */
     @FunctionalInterface
     interface One {
         void evaluate(EvalSpec checkpoint, long step) throws IOException;

@@ -33,7 +33,10 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** {@code steel sample}: several answers to each prompt, of which the right ones become data to learn from. */
+/**
+ * {@code steel sample}: rejection sampling. Generates several answers per prompt, and keeps the correct ones as
+ * training data.
+ */
 @Command(
         name = "sample",
         description =
@@ -157,7 +160,9 @@ public final class SampleCommand implements Callable<Integer> {
         }
     }
 
-    /** Answers of two ways of asking do not belong into one file. */
+    /**
+     * Records the settings, or checks them when resuming, so that one file never mixes answers from different settings.
+     */
     private void keepSettings(Sampling chosen) throws IOException {
         ObjectNode asked = JsonNodeFactory.instance.objectNode();
         asked.put("model", model.toAbsolutePath().normalize().toString());
@@ -197,7 +202,7 @@ public final class SampleCommand implements Callable<Integer> {
         return answer.path("verdict").asText().equals(Verdict.RIGHT.key());
     }
 
-    /** Of equal answers to a prompt one is enough. */
+    /** Writes the correct answers as conversations, without duplicates for a prompt. */
     private void keepRight() throws IOException {
         StringBuilder kept = new StringBuilder();
         int conversations = 0;

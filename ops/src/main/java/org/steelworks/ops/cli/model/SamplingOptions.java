@@ -10,9 +10,8 @@ import org.steelworks.ops.cli.console.CommandFailure;
 import picocli.CommandLine.Option;
 
 /**
- * How tokens are chosen. What is not said on the command line comes from the model's {@code generation_config.json},
- * then from the defaults of transformers. Without any option of sampling, and where that file does not ask for it, the
- * most likely token is taken.
+ * The sampling options. Unset values come from the model's {@code generation_config.json}, then from the defaults of
+ * transformers. Decoding is greedy unless an option or that file enables sampling.
  */
 final class SamplingOptions {
     @Option(names = "--greedy", description = "Greedy decoding: always pick the most likely token.")

@@ -19,16 +19,16 @@ import org.steelworks.core.tensor.AlignedBuffers;
 import org.steelworks.core.tensor.DType;
 import org.steelworks.core.tensor.HostTensor;
 
-/** A safetensors file that a command reads or writes whole. */
+/** Reads and writes whole tensors of a safetensors file. */
 final class TensorFile {
     private TensorFile() {}
 
-    /** One tensor of token ids; null where the file has none of that name. */
+    /** Reads a tensor of token ids. Returns null if the file has no tensor of that name. */
     static HostTensor read(Path file, String name) throws IOException {
         return read(file, name, List.of(DType.I64, DType.I32));
     }
 
-    /** One tensor of any numbers; null where the file has none of that name. */
+    /** Reads an integer or floating-point tensor. Returns null if the file has no tensor of that name. */
     static HostTensor numbers(Path file, String name) throws IOException {
         return read(file, name, List.of(DType.I64, DType.I32, DType.F32, DType.F64));
     }
@@ -74,7 +74,7 @@ final class TensorFile {
                         : "; token ids must be I64 or I32: convert it with .to(torch.int64)"));
     }
 
-    /** Writes tensors; the file appears complete or not at all. */
+    /** Writes the tensors to a file atomically. */
     static void write(Path file, Iterable<HostTensor> tensors) throws IOException {
         Path absolute = file.toAbsolutePath();
         Store store = new DirectoryStore(absolute.getParent());

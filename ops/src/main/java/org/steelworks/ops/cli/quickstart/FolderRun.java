@@ -34,7 +34,10 @@ import org.steelworks.ops.node.wiring.NodeFailure;
 import org.steelworks.ops.node.wiring.TrainJob;
 import org.steelworks.ops.run.files.RunRecipes;
 
-/** What both quickstarts share: the folder, its node, training by the folder's recipe, the export and the summary. */
+/**
+ * The steps that both quickstarts share: creating the folder, running a node, training, exporting and writing the
+ * summary.
+ */
 final class FolderRun {
     static final long DEFAULT_SEED = 3407;
 
@@ -71,9 +74,9 @@ final class FolderRun {
     }
 
     /**
-     * Makes the folder, or refuses one that holds an earlier quickstart which nobody asked to go on with.
+     * Creates the folder. Rejects one that holds an earlier quickstart, unless {@code resume} is set.
      *
-     * @param made folders that tell of one; a user's own text may lie beside
+     * @param made the subfolders that indicate an earlier quickstart; other files, such as the user's text, are allowed
      */
     void begin(boolean resume, String... made) throws IOException {
         if (!resume && Stream.of(made).anyMatch(folder -> Files.exists(dir.resolve(folder)))) {
@@ -204,7 +207,7 @@ final class FolderRun {
         return file;
     }
 
-    /** What every quickstart says of itself in {@code summary.json}. */
+    /** Builds the fields of {@code summary.json} that both quickstarts have. */
     ObjectNode summary(PrepareReport cleaned, ShardIndex index, Recipe recipe, String sha256) throws IOException {
         RunRecord record = RunRecord.read(dir.resolve("run"));
         ObjectNode summary = JSON.createObjectNode();

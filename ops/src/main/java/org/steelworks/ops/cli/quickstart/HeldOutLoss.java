@@ -19,10 +19,10 @@ record HeldOutLoss(double before, long step, double loss, double last) {
     private static final double RISE = 1.02;
 
     /**
-     * Chooses the checkpoint; empty if none was validated.
+     * Chooses the checkpoint with the lowest loss; empty if none was validated.
      *
-     * @param losses by step; step 0 is the untrained model
-     * @param checkpoints steps that have one
+     * @param losses validation losses by step; step 0 is the untrained model
+     * @param checkpoints the steps that have a checkpoint
      */
     static Optional<HeldOutLoss> lowest(NavigableMap<Long, Double> losses, Collection<Long> checkpoints) {
         return losses.entrySet().stream()

@@ -9,15 +9,15 @@ import org.steelworks.ops.examples.QuickstartCorpus;
 import org.steelworks.text.chat.ChatMessage;
 
 /**
- * Questions as a user asks them, and how many of the answers say the right fact.
+ * The result of asking a chat model factual questions and counting the answers that contain the expected fact.
  *
  * @param example the first question and its answer
- * @param known the first question with the right answer, empty where there is none
+ * @param known the first correctly answered question; empty if there is none
  */
 record Interview(int asked, int right, String example, String known) {
     private static final int ANSWER_TOKENS = 24;
 
-    /** Asks a model, and closes it. */
+    /** Asks the questions, then closes the model. */
     static Interview of(LanguageModel model, List<QuickstartCorpus.Question> questions) throws IOException {
         try (model) {
             TextGenerator writer = new TextGenerator(model);

@@ -4,10 +4,10 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * When the quickstart kills a worker of its own, and which: what is left of the kills asked for, evenly over the steps
- * that are left, in turn over the slots, so that a worker is back before its turn comes again.
+ * Schedules the quickstart's worker kills. The remaining kills are spread evenly over the remaining steps. They rotate
+ * through the slots, so that a worker has restarted before it is killed again.
  *
- * @param kills in order of their steps
+ * @param kills in step order
  */
 record KillPlan(List<Kill> kills) {
     /** Kill the worker of a slot once {@code step} is recorded. */
@@ -18,12 +18,12 @@ record KillPlan(List<Kill> kills) {
     }
 
     /**
-     * Plans the kills to come. Where fewer steps are left than kills, some kills are given up.
+     * Plans the remaining kills. Drops some if too few steps remain.
      *
-     * @param recorded steps that are done
-     * @param steps of the run
-     * @param done kills that happened in earlier lives of the run
-     * @param wanted kills in all lives together
+     * @param recorded the number of completed steps
+     * @param steps the run's total steps
+     * @param done the kills before the run was resumed
+     * @param wanted the total kills requested
      */
     static KillPlan of(long recorded, long steps, int workers, int done, int wanted) {
         List<Kill> plan = new ArrayList<>();

@@ -5,19 +5,20 @@ import java.util.Locale;
 import java.util.function.ToDoubleFunction;
 
 /**
- * The model size, batch size and first estimate of the steps for an amount of text, a machine and a time. Larger models
- * learn more from a token, but need more tokens and more time for each.
+ * Chooses the model size, the batch size and an initial step count from the amount of text, the machine's speed and the
+ * time. Larger models learn more per token, but need more tokens and more time per token.
  *
- * @param size of the model
- * @param sequence tokens of a sequence
- * @param microBatch sequences of a leaf
- * @param steps of training
- * @param textTokens in the packed text
+ * @param sequence the sequence length
+ * @param microBatch sequences per leaf
+ * @param textTokens the number of tokens in the packed text
  */
 record ModelChoice(Size size, int sequence, int microBatch, long steps, long textTokens) {
-    /** Beyond that a repeated text teaches next to nothing. */
+    /** More epochs than this teach almost nothing. */
     static final int MOST_PASSES = 16;
-    /** Any model memorizes a text with fewer tokens within seconds, so it ends after {@link #MOST_PASSES}. */
+    /**
+     * Any model memorizes a text with fewer tokens within seconds, so training then stops after {@link #MOST_PASSES}
+     * epochs.
+     */
     static final long TINY_TEXT = 20_000;
 
     static final int MOST_MICRO_BATCH = 4;
@@ -27,22 +28,22 @@ record ModelChoice(Size size, int sequence, int microBatch, long steps, long tex
     private static final int MANY_STEPS = 1000;
     /** Smaller leaves compute inefficiently. */
     private static final int LEAST_LEAF_TOKENS = 256;
-    /** Fewer tokens a parameter leave a large model behind a smaller one. */
+    /** With fewer training tokens per parameter, a large model does worse than a smaller one. */
     private static final double TOKENS_PER_PARAMETER = 5;
 
     /**
      * A model's size.
      *
-     * @param width hidden size
-     * @param heads of attention
+     * @param width the hidden size
+     * @param heads the number of attention heads
      */
     record Size(int width, int layers, int heads) {
-        /** Without the vocabulary's. */
+        /** The approximate parameter count, excluding embeddings. */
         long parameters() {
             return 12L * width * width * layers;
         }
 
-        /** Of the inner layer: about 8/3 of the width. */
+        /** The feed-forward layer's intermediate size: about 8/3 of the width. */
         int inner() {
             return (width * 8 / 3 + 7) / 8 * 8;
         }
@@ -60,11 +61,11 @@ record ModelChoice(Size size, int sequence, int microBatch, long steps, long tex
             new Size(768, 12, 12));
 
     /**
-     * Tries sizes from the smallest on while they have tokens enough.
+     * Chooses the largest size that can be trained on enough tokens.
      *
-     * @param textTokens in the packed text
-     * @param seconds for training
-     * @param pace measures how many tokens a second a size trains
+     * @param textTokens the number of tokens in the packed text
+     * @param seconds the training time
+     * @param pace measures a size's training speed in tokens per second
      */
     static ModelChoice of(long textTokens, double seconds, int sequence, ToDoubleFunction<Size> pace) {
         Size best = SIZES.get(0);
@@ -91,7 +92,7 @@ record ModelChoice(Size size, int sequence, int microBatch, long steps, long tex
         return new ModelChoice(best, sequence, microBatch, steps, textTokens);
     }
 
-    /** The limit of the steps, whatever the time. Only a tiny text has one. */
+    /** Returns the step limit, regardless of the time. Only a tiny text has one. */
     static long mostSteps(long textTokens, long tokensPerStep) {
         return textTokens < TINY_TEXT
                 ? Math.max(LEAST_STEPS, MOST_PASSES * textTokens / tokensPerStep)
@@ -102,12 +103,12 @@ record ModelChoice(Size size, int sequence, int microBatch, long steps, long tex
         return (long) OwnTextRecipe.LEAVES * microBatch * sequence;
     }
 
-    /** How often the steps read the text. */
+    /** The number of passes over the text. */
     double epochs() {
         return (double) steps * tokensPerStep(microBatch, sequence) / textTokens;
     }
 
-    /** Why, in two lines. */
+    /** Explains the choice in two lines. */
     List<String> reasons(long parameters) {
         String read = epochs() < 1.5
                 ? String.format(Locale.ROOT, "%.0f %% of the text", 100 * epochs())

@@ -6,27 +6,26 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * What a newcomer can type after a quickstart: commands that work when they are pasted in the present folder, and in the
- * checkout's.
+ * Suggests commands to try after a quickstart. They work when pasted into the current folder or the checkout.
  *
  * @param home the checkout
- * @param present folder of the shell
- * @param dir absolute folder of the quickstart
- * @param workers of the quickstart's recipe
+ * @param present the shell's working directory
+ * @param dir the quickstart's absolute folder
+ * @param workers the worker count of the quickstart's recipe
  */
 record NextSteps(Path home, Path present, Path dir, int workers) {
 
-    /** Those of this process; the launcher says where the checkout is. */
+    /** Uses this process's working directory, and the checkout that the launcher passed in. */
     static NextSteps of(Path dir, int workers) {
         Path present = Path.of("").toAbsolutePath();
         return new NextSteps(Path.of(System.getProperty("steel.home", present.toString())), present, dir, workers);
     }
 
     /**
-     * After the bundled quickstart.
+     * Returns the suggestions after the bundled quickstart.
      *
-     * @param question that the model answers, maybe empty
-     * @param deviceOption what repeats the choice of the device, with a leading space; may be empty
+     * @param question a question that the model can answer; may be empty
+     * @param deviceOption the option that selects the same device, with a leading space; may be empty
      */
     List<String> lines(String question, long seed, String deviceOption) {
         String steel = steel();
@@ -53,9 +52,9 @@ record NextSteps(Path home, Path present, Path dir, int workers) {
     }
 
     /**
-     * After a quickstart on one's own text.
+     * Returns the suggestions after a quickstart on the user's text.
      *
-     * @param question empty where the text has no conversations
+     * @param question empty if the text has no conversations
      */
     List<String> afterOwnText(String opening, String question) {
         String steel = steel();
@@ -78,7 +77,7 @@ record NextSteps(Path home, Path present, Path dir, int workers) {
         return lines;
     }
 
-    /** The alternative for a text that has fewer than {@code enough} tokens. */
+    /** Suggests a pretrained model for a text that has fewer than {@code enough} tokens. */
     List<String> fromPretrained(long tokens, long enough) {
         String run = shown(dir.resolve("pretrained-run"));
         return List.of(
@@ -107,7 +106,7 @@ record NextSteps(Path home, Path present, Path dir, int workers) {
         return "'" + text.replace("'", "'\\''") + "'";
     }
 
-    /** A path as the shell takes it: relative where the shell is in the checkout and the path below it. */
+    /** Formats a path for the shell. It is relative if the working directory is the checkout and contains the path. */
     private String shown(Path path) {
         boolean below = home.equals(present) && path.startsWith(present);
         String text = (below ? present.relativize(path) : path).toString();

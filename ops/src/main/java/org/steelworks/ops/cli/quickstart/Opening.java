@@ -16,19 +16,19 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * What a model of a cleaned text is asked to continue, and to answer.
+ * Demonstration prompts taken from the user's cleaned text.
  *
- * @param prompts {@value #PROMPTS} beginnings of sentences; they repeat if the text has fewer
- * @param question the first that a user asks in a conversation; empty where there is none
+ * @param prompts {@value #PROMPTS} sentence openings; they repeat if the text has fewer
+ * @param question the first user question in a conversation; empty if there is none
  */
 record Opening(List<String> prompts, String question) {
     private static final int PROMPTS = 3;
-    /** As far as a clause goes, or else as eight characters do. */
+    /** Matches a Chinese clause, up to eight characters. */
     private static final Pattern CHINESE = Pattern.compile("\\p{IsHan}{4,8}");
 
     private static final Pattern WORDS = Pattern.compile("\\p{L}[\\p{L}'’]*(?: \\p{L}[\\p{L}'’]*){2}");
     private static final Pattern LETTERS = Pattern.compile("\\p{L}+");
-    /** What is asked in a line of its own, short enough to be typed. */
+    /** Matches a single-line user message that is short enough to type. */
     private static final Pattern QUESTION = Pattern.compile("<\\|im_start\\|>user\n([^\n<]{2,80})<\\|im_end\\|>");
 
     private static final Pattern ANSWER = Pattern.compile("<\\|im_start\\|>assistant\n([^<]+)");
@@ -39,7 +39,7 @@ record Opening(List<String> prompts, String question) {
 
     private static final Pattern MARKUP = Pattern.compile("[`$=_{}<>|\\\\]");
 
-    /** Documents that are read of a file, and the most prompts to choose from. */
+    /** The limit on both the documents read per file and the candidate prompts. */
     private static final int LOOKED_AT = 10_000;
 
     /**
@@ -64,7 +64,7 @@ record Opening(List<String> prompts, String question) {
                 all.question);
     }
 
-    /** The different openings in some files. */
+    /** Collects the distinct openings in some files. */
     private static final class Found {
         private final Set<String> sentences = new LinkedHashSet<>();
         private final Set<String> answers = new LinkedHashSet<>();
@@ -112,7 +112,9 @@ record Opening(List<String> prompts, String question) {
         }
     }
 
-    /** A clause of Chinese or three words, whichever comes first; else the first letters. */
+    /**
+     * Returns the first Chinese clause or three words, whichever comes first. Falls back to the first run of letters.
+     */
     static String of(String text) {
         Matcher chinese = CHINESE.matcher(text);
         Matcher words = WORDS.matcher(text);

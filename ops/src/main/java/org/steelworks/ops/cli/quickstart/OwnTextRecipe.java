@@ -12,9 +12,9 @@ import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.data.shard.ShardIndex;
 
-/** The recipe that a quickstart on one's own text leaves behind: an ordinary one, with paths beside it. */
+/** Writes the recipe of a quickstart on the user's text. It is an ordinary recipe with relative paths. */
 final class OwnTextRecipe {
-    /** V of a step. */
+    /** The number of leaves per step. */
     static final int LEAVES = 8;
 
     /** The folder with the shards of the held-out text. */
@@ -32,17 +32,17 @@ final class OwnTextRecipe {
 
     private static final int SHORT = 64;
     private static final int USUAL = 256;
-    /** Blocks that a text should have at least, or shorter ones are taken. */
+    /** A text that would have fewer blocks than this gets short sequences. */
     private static final int MANY_BLOCKS = 64;
 
     private OwnTextRecipe() {}
 
-    /** Tokens of a sequence for a text with so many. */
+    /** Returns the sequence length for a text of the given size. */
     static int sequence(long textTokens) {
         return textTokens / USUAL >= MANY_BLOCKS ? USUAL : SHORT;
     }
 
-    /** Tokens that a tokenizer for so much text should have: as many as it can show often enough. */
+    /** Returns a vocabulary size at which each token occurs often enough in a text of the given size. */
     static int vocabulary(long textBytes) {
         long wanted = Math.round(2.5 * Math.sqrt(textBytes) / 100) * 100;
         return (int) Math.max(400, Math.min(16_000, wanted));
@@ -70,7 +70,7 @@ final class OwnTextRecipe {
         return Disk.replace(dir.resolve("recipe.yaml"), text(model, choice, workers, seed, validates, device));
     }
 
-    /** Whether the steps of the folder's recipe may be corrected. Those of an earlier release's cosine schedule may not. */
+    /** Whether the recipe's step count may be adjusted. False for the cosine schedule that an earlier release wrote. */
     static boolean isRevisable(Path dir, TrainSpec train) throws IOException {
         String text = Files.readString(dir.resolve("recipe.yaml"));
         return train.schedule().name() == TrainSpec.Schedule.Shape.WSD
@@ -125,7 +125,7 @@ final class OwnTextRecipe {
 
     private static String text(
             ModelSpec model, ModelChoice choice, int workers, long seed, boolean validates, QuickstartDevice device) {
-        // wider models want smaller steps
+        // wider models need lower learning rates
         double rate = 3e-3 * 128 / model.hiddenSize();
         long every = Math.max(10, choice.steps() / VALIDATIONS);
         return String.format(

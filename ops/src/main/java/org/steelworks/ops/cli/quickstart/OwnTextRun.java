@@ -36,14 +36,14 @@ import org.steelworks.ops.run.plan.Layout;
 import org.steelworks.ops.run.plan.PaceProbe;
 
 /**
- * From any folder of text to a model that writes like it, in a given time. Leaves a folder with an ordinary recipe, its
- * tokenizer and its shards; a stage that is complete there is passed over.
+ * Trains a model on the user's text within a time budget. Leaves a folder with an ordinary recipe, its tokenizer and
+ * its shards. Stages that are already complete in the folder are skipped.
  */
 public final class OwnTextRun {
     private static final String CLEANING = "steel-text-corrected";
     /** Training gets this long even if the earlier stages have used the budget. */
     private static final double LEAST_SECONDS = 15;
-    /** The probe does not include the time that workers wait for each other. */
+    /** Corrects the probe's speed, which omits the time that workers wait for each other. */
     private static final double OPTIMISM = 1.35;
     /** Fewer tokens do not give a model that writes coherent text. */
     private static final long ENOUGH_TOKENS = 10_000_000;
@@ -61,7 +61,6 @@ public final class OwnTextRun {
     private QuickstartDevice device = QuickstartDevice.CPU;
     private List<String> skippedOperators = List.of();
 
-    /** Does nothing yet. */
     public OwnTextRun(OwnTextSpec spec, QuickstartConsole console) {
         this.spec = spec;
         this.console = console;
@@ -90,7 +89,8 @@ public final class OwnTextRun {
     }
 
     private Path runStages(LocalNode node, long seed) throws Exception {
-        // the JVM's start and the work after training take less time than the node's start, on a busy machine too
+        // reserve the node's start-up time: it exceeds the JVM's start-up plus the work after training, even on a busy
+        // machine
         double finishing = stages.elapsed();
         PrepareReport cleaned = stages.run(Stage.PREPARE, () -> clean(node));
         tell(cleaned);
@@ -293,7 +293,8 @@ public final class OwnTextRun {
     /** Tokens per second; 0 for a size that does not fit the GPU. */
     private double pace(ShardIndex index, ModelChoice.Size size) {
         try {
-            // aside: whoever is interrupted here must not go on with a recipe of one step
+            // use a separate folder, so that a resume after an interruption here does not pick up the one-step probe
+            // recipe
             Path aside = Files.createDirectories(dir.resolve("node/pace"));
             if (!size.equals(ModelChoice.SIZES.get(0))
                     && !device.fits(oneStep(aside, index, size, ModelChoice.MOST_MICRO_BATCH))) {

@@ -6,16 +6,16 @@ import java.util.List;
 import org.steelworks.data.read.unit.TextFiles;
 
 /**
- * What a quickstart on one's own text is asked for.
+ * The options of a quickstart on the user's text.
  *
  * @param in files and folders of text
  * @param texts how text files are read
- * @param dir folder of everything it makes
- * @param time budget of the whole command
- * @param workers worker processes
- * @param resume go on with what is in {@code dir}
- * @param port of the dashboard, 0 for a free one
- * @param seed of the initial weights and the sample order; null for the default, or that of a resumed run
+ * @param dir the output folder
+ * @param time the time budget for the whole command
+ * @param workers the number of worker processes
+ * @param resume whether to resume the quickstart in {@code dir}
+ * @param port the dashboard's port, or 0 for any free port
+ * @param seed the seed for the initial weights and the sample order; null for the default, or for a resumed run's own
  */
 public record OwnTextSpec(
         List<Path> in, TextFiles texts, Path dir, Duration time, int workers, boolean resume, int port, Long seed) {

@@ -3,14 +3,14 @@ package org.steelworks.ops.cli.quickstart;
 import java.nio.file.Path;
 import org.steelworks.ops.cli.console.FittedLine;
 
-/** What a quickstart tells while it runs. */
+/** Receives the output of a running quickstart. */
 public interface QuickstartConsole {
-    /** Its node is about to start with that folder. */
+    /** Called just before the embedded node starts in the given folder. */
     default void starts(Path node) {}
 
-    /** A line of its own. */
+    /** Prints a permanent line. */
     void say(String line);
 
-    /** How far the present stage is, 0 to 1; shown in place where the terminal can. */
+    /** Reports the current stage's progress, from 0 to 1. A terminal redraws it in place. */
     void progress(String stage, double share, FittedLine detail);
 }

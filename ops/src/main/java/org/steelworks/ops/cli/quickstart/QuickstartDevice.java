@@ -8,19 +8,19 @@ import org.steelworks.gpu.tensor.DeviceMissingException;
 import org.steelworks.ops.run.plan.WorkerNeeds;
 
 /**
- * What a new quickstart trains on.
+ * The device for a new quickstart.
  *
- * @param gpu a worker's share of the fullest GPU; null on the CPU
+ * @param gpu a worker's memory budget on the GPU with the least free memory; null on the CPU
  */
 record QuickstartDevice(GpuBudget gpu) {
     static final QuickstartDevice CPU = new QuickstartDevice(null);
 
-    /** Enough for the bundled model, and for the smallest model of one's own text. */
+    /** Enough for the bundled model, and for the smallest model that is trained on a user's text. */
     private static final long LEAST_BYTES = 256L << 20;
 
     /**
-     * @param gpus which the workers take in turn
-     * @throws DeviceMissingException if one of them is too full
+     * @param gpus the GPUs, assigned to the workers round-robin
+     * @throws DeviceMissingException if a GPU has too little free memory
      */
     static QuickstartDevice of(List<GpuBudget> gpus, int workers) {
         GpuBudget least = null;

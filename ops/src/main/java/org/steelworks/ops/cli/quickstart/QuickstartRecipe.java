@@ -12,25 +12,25 @@ import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.data.shard.ShardIndex;
 
 /**
- * The quickstart's model and recipe: 0.7 million parameters that learn the bundled world in 800 steps of 1,024 tokens.
- * Looking up the thing that a question names is learned by many steps, hence small ones.
+ * The quickstart's model and recipe: 0.7 million parameters that learn the bundled corpus in 800 steps of 1,024 tokens.
+ * The steps are small because learning to recall the subject of a question takes many of them.
  *
- * <p>The model learns that lookup suddenly. With this corpus and learning rate it does so in the first half of the run.
- * At a rate of 0.008, rounding decided whether it learned the lookup at all. After a change, compare several seeds.
+ * <p>The model acquires that recall abruptly. With this corpus and learning rate it does so in the first half of the
+ * run. At a rate of 0.008, rounding decides whether it does so at all. After a change, compare several seeds.
  */
 final class QuickstartRecipe {
-    /** V of a step. */
+    /** The number of leaves per step. */
     static final int LEAVES = 4;
 
     static final int SEQUENCE = 64;
     static final int STEPS = 800;
     private static final int BATCH = 16;
-    /** A folder may be taken to another machine, or be of another build: there it goes on in a new chapter. */
+    /** Lets a run resume in a new chapter if its folder comes from another machine or build. */
     private static final String MACHINES = "other_machines: chapter";
 
     private QuickstartRecipe() {}
 
-    /** The model for a tokenizer with so many ids. */
+    /** Returns the model for the given vocabulary size. */
     static ModelSpec model(int vocabulary) {
         return ModelSpec.builder()
                 .vocabSize(vocabulary)
@@ -45,8 +45,8 @@ final class QuickstartRecipe {
     }
 
     /**
-     * The recipe of a quickstart's folder, which also says with which model an earlier build began there; a new one where
-     * there is none. Its paths are relative to it, so that the folder can be moved.
+     * Writes the folder's recipe, and returns its path. An existing recipe keeps its model, which may come from an
+     * earlier build. Paths are relative to the recipe, so that the folder can be moved.
      */
     static Path inFolder(Path dir, ShardIndex index, int workers, long steps, long seed, QuickstartDevice device)
             throws IOException {

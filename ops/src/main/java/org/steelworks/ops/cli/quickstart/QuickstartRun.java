@@ -35,17 +35,17 @@ import org.steelworks.ops.examples.QuickstartCorpus;
 import org.steelworks.ops.node.wiring.LocalNode;
 
 /**
- * The whole product on the bundled corpus: raw files to an evaluated model. Every stage leaves its result in the folder
- * and is passed over where it is complete, so that a quickstart that was killed goes on with {@code --resume}.
+ * Runs the whole pipeline on the bundled corpus, from raw files to an evaluated model. Every stage leaves its result in
+ * the folder, and complete stages are skipped, so {@code --resume} can continue a killed quickstart.
  */
 public final class QuickstartRun {
     private static final List<String> SETS =
             List.of("conversations", "encyclopaedia", "exercises", "programs", "stories");
-    /** Asked at the end. */
+    /** The number of chat questions asked at the end. */
     private static final int QUESTIONS = 50;
 
     private static final String PROMPT = "苹果是";
-    /** Of the exam, whose questions have four answers. */
+    /** The accuracy of random guessing on the four-choice benchmark. */
     private static final double CHANCE = 0.25;
 
     private final QuickstartSpec spec;
@@ -55,7 +55,6 @@ public final class QuickstartRun {
     private final FolderRun run;
     private QuickstartDevice device = QuickstartDevice.CPU;
 
-    /** Does nothing yet. */
     public QuickstartRun(QuickstartSpec spec, QuickstartConsole console) {
         this.spec = spec;
         this.console = console;
@@ -135,7 +134,10 @@ public final class QuickstartRun {
         return file;
     }
 
-    /** Makes and cleans the corpus. Where shards were made of one, it stays as it is: another build wrote another. */
+    /**
+     * Generates and cleans the corpus. Keeps a corpus that is already packed, because another build may have generated
+     * different text.
+     */
     private PrepareReport texts(LocalNode node) throws Exception {
         if (Files.exists(dir.resolve("shards").resolve(ShardIndex.FILE))) {
             Optional<PrepareReport> earlier = ReportFile.read(dir.resolve("clean"));
@@ -171,7 +173,7 @@ public final class QuickstartRun {
         Files.createDirectories(tokenizer);
         for (String file : List.of("tokenizer.json", "tokenizer_config.json")) {
             if (Files.exists(tokenizer.resolve(file))) {
-                // shards and runs of the folder name it
+                // keep it, because the folder's shards and runs depend on it
                 continue;
             }
             try (InputStream in = QuickstartCorpus.class.getResourceAsStream("/quickstart/words/" + file)) {
@@ -185,7 +187,7 @@ public final class QuickstartRun {
     }
 
     private ScoreReport evaluate(Path model, ModelDevice on, Path exam) throws IOException {
-        // the corpus has a few subjects of the exam
+        // the corpus covers only a few of the benchmark's subjects
         EvalSpec eval = new EvalSpec(
                 model,
                 null,

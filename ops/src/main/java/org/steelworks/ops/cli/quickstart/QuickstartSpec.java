@@ -3,18 +3,18 @@ package org.steelworks.ops.cli.quickstart;
 import java.nio.file.Path;
 
 /**
- * What a quickstart is asked for.
+ * The options of the bundled quickstart.
  *
- * @param dir folder of everything it makes
- * @param workers worker processes
- * @param kills workers killed on purpose on the way
- * @param resume go on with what is in {@code dir}
- * @param port of the dashboard, 0 for a free one
- * @param seed of the initial weights and the sample order; null for the default, or that of a resumed run
- * @param steps of training
+ * @param dir the output folder
+ * @param workers the number of worker processes
+ * @param kills the number of workers to kill during training
+ * @param resume whether to resume the quickstart in {@code dir}
+ * @param port the dashboard's port, or 0 for any free port
+ * @param seed the seed for the initial weights and the sample order; null for the default, or for a resumed run's own
+ * @param steps the number of training steps
  */
 public record QuickstartSpec(Path dir, int workers, int kills, boolean resume, int port, Long seed, long steps) {
-    /** A quickstart of the usual length. */
+    /** Uses the default number of steps. */
     public QuickstartSpec(Path dir, int workers, int kills, boolean resume, int port, Long seed) {
         this(dir, workers, kills, resume, port, seed, QuickstartRecipe.STEPS);
     }

@@ -15,15 +15,15 @@ import org.steelworks.ops.run.curves.StepMetricsJson;
 import org.steelworks.ops.run.files.ReasonJson;
 
 /**
- * What a run's own files say of it, however often it was interrupted.
+ * A summary of a run's metrics and events, across all interruptions.
  *
- * @param steps that are recorded, 0 before the first
- * @param firstLoss of step 1, NaN before it
- * @param lastLoss of the last step, NaN before the first
- * @param kills workers that were killed on request
- * @param recoveries seconds from each loss of a worker to the next decided step
- * @param seconds that all steps took
- * @param validations validation loss by step; step 0 is the untrained model
+ * @param steps the number of recorded steps
+ * @param firstLoss the loss of step 1; NaN without steps
+ * @param lastLoss the loss of the last step; NaN without steps
+ * @param kills the number of workers that were killed on request
+ * @param recoveries the seconds from each loss of a worker to the next decided step
+ * @param seconds the total time of all steps
+ * @param validations the validation loss by step; step 0 is the untrained model
  */
 record RunRecord(
         long steps,
@@ -38,7 +38,7 @@ record RunRecord(
         recoveries = List.copyOf(recoveries);
     }
 
-    /** Reads the files of a run's folder; those that are not there yet count as empty. */
+    /** Reads a run folder. Missing files count as empty. */
     static RunRecord read(Path run) throws IOException {
         List<JsonNode> metrics = lines(run.resolve("metrics.jsonl"));
         int kills = 0;
@@ -79,7 +79,7 @@ record RunRecord(
                 validations);
     }
 
-    /** Whole lines: a process that was killed may have left the beginning of one. */
+    /** Reads only complete lines, because a killed process may have left a partial one. */
     private static List<JsonNode> lines(Path file) throws IOException {
         if (!Files.exists(file)) {
             return List.of();

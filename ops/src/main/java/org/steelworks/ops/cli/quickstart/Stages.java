@@ -30,7 +30,7 @@ import org.steelworks.gpu.generate.Sampling;
 import org.steelworks.ops.cli.console.FittedLine;
 import org.steelworks.ops.node.wiring.LocalNode;
 
-/** The stages that every quickstart has, in one folder, shown as they go on. */
+/** Runs, times and reports the stages that both quickstarts share. */
 final class Stages {
     private static final int SAMPLE_TOKENS = 40;
 
@@ -57,7 +57,7 @@ final class Stages {
         return result;
     }
 
-    /** Seconds since the first stage. */
+    /** Returns the seconds since the quickstart started. */
     double elapsed() {
         return (System.nanoTime() - startNs) / 1e9;
     }
@@ -109,7 +109,7 @@ final class Stages {
     /**
      * Exports to {@code model}, unless that is done.
      *
-     * @param draws whether it draws its words, unless told otherwise, or says the likeliest
+     * @param draws whether the exported model samples by default instead of decoding greedily
      */
     Path export(CheckpointFolder checkpoint, ModelCard card, boolean draws) throws IOException {
         Path model = dir.resolve("model");

@@ -6,11 +6,11 @@ import org.steelworks.gpu.optim.LearningRateSchedule;
  * Decides how many steps a run needs to end within 85 to 100 % of a time budget.
  *
  * <p>The run has a warmup-stable-decay schedule. Until the decay starts, no learning rate depends on the number of
- * steps. That number can therefore be corrected on the way, and the final recipe still reproduces the run.
+ * steps. That number can therefore be corrected during training, and the final recipe still reproduces the run.
  *
  * @param budget seconds for the whole command
  * @param finishing estimated seconds for everything after training
- * @param mostSteps the run never gets more steps
+ * @param mostSteps the maximum number of steps
  */
 record TimeRule(double budget, double finishing, long mostSteps) {
     /** Limits of the time that is reserved for the work after training, as shares of the budget. */
@@ -31,11 +31,11 @@ record TimeRule(double budget, double finishing, long mostSteps) {
     /**
      * The state of a run.
      *
-     * @param step steps that are done
-     * @param steps of the present recipe
-     * @param warmup steps of the warmup
-     * @param stepSeconds recent wall time of a step; NaN if it is not known yet
-     * @param now seconds of the budget that are used
+     * @param step the number of completed steps
+     * @param steps the total steps in the current recipe
+     * @param warmup the number of warmup steps
+     * @param stepSeconds the recent wall time per step; NaN if it is not known yet
+     * @param now the seconds of the budget used so far
      */
     record Position(long step, long steps, long warmup, double stepSeconds, double now) {}
 
@@ -54,7 +54,10 @@ record TimeRule(double budget, double finishing, long mostSteps) {
         return at.now() + (Double.isNaN(at.stepSeconds()) ? 0 : at.stepSeconds()) >= deadline();
     }
 
-    /** The steps that the run should have: those of its recipe if they fit the time, or cannot be changed any more. */
+    /**
+     * Returns the step count that the run should have. Keeps the recipe's count if it fits the time or can no longer
+     * change.
+     */
     long steps(Position at) {
         long least = leastSteps(at);
         double end = at.now() + (at.steps() - at.step()) * at.stepSeconds();
@@ -68,7 +71,7 @@ record TimeRule(double budget, double finishing, long mostSteps) {
         return large || at.step() >= LATE * fewer ? wanted : at.steps();
     }
 
-    /** The shortest run whose decay starts after the steps that are done. */
+    /** Returns the smallest step count whose decay starts after the completed steps. */
     private static long leastSteps(Position at) {
         double stable = Math.max(0, at.step() - at.warmup());
         return at.warmup() + (long) Math.ceil(stable / LearningRateSchedule.STABLE_SHARE) + 1;

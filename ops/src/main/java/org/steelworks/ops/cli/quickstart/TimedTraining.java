@@ -18,15 +18,15 @@ import org.steelworks.ops.node.wiring.LocalNode;
 import org.steelworks.ops.run.files.FolderRecipe;
 
 /**
- * Trains by the recipe of a folder until its time is used. When the {@link TimeRule} wants another number of steps, the
- * job is stopped, the recipe is corrected, and a new job continues the run.
+ * Trains with a folder's recipe until the time budget is used. When the {@link TimeRule} returns a different step
+ * count, it stops the job, corrects the recipe, and resumes the run in a new job.
  */
 final class TimedTraining {
     /** The speed is measured over at least this many seconds and {@link #LEAST_STEPS} steps. */
     private static final double LEAST_SECONDS = 3;
 
     private static final int LEAST_STEPS = 3;
-    /** Older steps than this share of the budget do not count for the speed. */
+    /** The window for measuring the speed, as a fraction of the budget. */
     private static final double WINDOW = 0.1;
 
     private final Path dir;
@@ -35,7 +35,7 @@ final class TimedTraining {
     private final TimeRule rule;
     private final DoubleSupplier clock;
 
-    /** @param clock seconds of the budget that are used */
+    /** @param clock supplies the seconds of the budget used so far */
     TimedTraining(Path dir, FolderRun run, QuickstartConsole console, TimeRule rule, DoubleSupplier clock) {
         this.dir = dir;
         this.run = run;

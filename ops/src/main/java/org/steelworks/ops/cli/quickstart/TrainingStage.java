@@ -15,8 +15,8 @@ import org.steelworks.ops.node.wiring.JobFollower;
 import org.steelworks.ops.run.files.Eta;
 
 /**
- * Follows the quickstart's training: shows it, and kills workers when their time has come. A kill waits until the worker
- * takes part, so that every kill costs the run a member.
+ * Shows the quickstart's training progress, and kills workers according to the plan. A kill waits until the worker has
+ * joined the run, so that every kill removes a member.
  */
 final class TrainingStage implements JobFollower.Listener {
     private final IntPredicate killer;
@@ -29,8 +29,8 @@ final class TrainingStage implements JobFollower.Listener {
     private boolean began;
 
     /**
-     * @param steps of the run
-     * @param killer kills the process of a slot; false where there is none
+     * @param steps the run's total steps
+     * @param killer kills the process of a slot; returns false if there is none
      */
     TrainingStage(IntPredicate killer, QuickstartConsole console, long steps, KillPlan plan) {
         this.killer = killer;

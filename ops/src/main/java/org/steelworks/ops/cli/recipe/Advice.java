@@ -1,9 +1,9 @@
 package org.steelworks.ops.cli.recipe;
 
 /**
- * One piece of advice on a recipe.
+ * A warning about a recipe.
  *
- * @param what is the matter, and why
- * @param hint what to do
+ * @param what the problem and its cause
+ * @param hint the remedy
  */
 public record Advice(String what, String hint) {}

@@ -15,7 +15,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** {@code steel config}: recipes before anything runs. */
+/** {@code steel config}: validates and prints recipes without running them. */
 @Command(
         name = "config",
         description = "Validate a recipe (training configuration), print it with all defaults, or print the recipe"

@@ -2,7 +2,7 @@ package org.steelworks.ops.cli.recipe;
 
 import java.util.Optional;
 
-/** Says when no end of a document is trained, so that the model never learns to stop. */
+/** Warns if the end-of-document token is masked from the loss, because the model then never learns to stop. */
 public final class EndTokenRule {
     private static final String HINT =
             "Set train.ignore_index: -100, which matches no token; the padding after the last document,"
@@ -10,7 +10,7 @@ public final class EndTokenRule {
 
     private EndTokenRule() {}
 
-    /** On a recipe whose tokenizer ends documents with {@code eosId}. */
+    /** Checks a recipe whose tokenizer ends documents with {@code eosId}. */
     static Optional<Advice> ofRecipe(int ignoreIndex, int eosId) {
         return ignoreIndex != eosId
                 ? Optional.empty()
@@ -21,7 +21,7 @@ public final class EndTokenRule {
                         HINT));
     }
 
-    /** On shards, one line; empty where they are padded with another token than the one that ends documents. */
+    /** Returns a one-line warning if shards are padded with the end-of-document token. */
     public static Optional<String> ofShards(int padId, int eosId) {
         return padId != eosId
                 ? Optional.empty()

@@ -19,14 +19,14 @@ import org.steelworks.ops.run.files.RunFolder;
 import org.steelworks.ops.run.files.RunRecipes;
 import picocli.CommandLine.Model.CommandSpec;
 
-/** Reads the recipes of commands, which may ask the hub, and downloads the models that they name. */
+/** Reads recipes that may name Hugging Face Hub models, and downloads those models. */
 public final class HubRecipes {
     private HubRecipes() {}
 
     /**
      * Reads a recipe and pins its hub names. Downloads no weights.
      *
-     * @param dir a folder whose run, if it has one, keeps its commits; or null
+     * @param dir a run folder whose pinned commits are kept, or null
      */
     public static Recipe read(CommandSpec command, Path file, Overrides overrides, Path dir) {
         try (DownloadProgress progress = new DownloadProgress(command)) {
@@ -74,7 +74,10 @@ public final class HubRecipes {
                 .forEach(use -> HubArguments.fetch(command, use.name(), HubPart.TOKENIZER));
     }
 
-    /** Says why a value that looks like a hub name is taken as a path, before somebody else misses that path. */
+    /**
+     * Explains why a value that looks like a hub name is treated as a path, before a later step fails on the missing
+     * path.
+     */
     public static void warnOfMissing(CommandSpec command, Recipe recipe) {
         for (Setting setting : recipe.settings()) {
             if (setting.notOnHub() != null) {

@@ -2,7 +2,7 @@ package org.steelworks.ops.cli.recipe;
 
 import picocli.CommandLine.Option;
 
-/** Whether a run may go on with workers that compute other bits than those before. */
+/** The {@code --new-chapter} option, which lets a run resume on workers whose numerical results differ. */
 public final class NewChapter {
     @Option(
             names = "--new-chapter",

@@ -5,14 +5,14 @@ import java.util.Locale;
 import java.util.Optional;
 import org.steelworks.ops.run.data.SourcePasses;
 
-/** Says when a run goes so often over its data that the model learns them by heart. */
+/** Warns if a run has so many epochs that the model memorizes the data. */
 public final class PassesRule {
-    /** Passes of which nothing is said. */
+    /** The largest number of epochs that gives no warning. */
     private static final int MANY = 4;
 
     private PassesRule() {}
 
-    /** The advice on the set that is repeated most, if that is many times. */
+    /** Returns a warning for the most repeated dataset, if it exceeds the limit. */
     public static Optional<Advice> advice(long steps, int batch, SourcePasses all) {
         SourcePasses.Passes most = all.sources().stream()
                 .max(Comparator.comparingDouble(SourcePasses.Passes::passes))

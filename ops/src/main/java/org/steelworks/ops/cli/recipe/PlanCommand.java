@@ -49,14 +49,14 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 import picocli.CommandLine.TypeConversionException;
 
-/** {@code steel plan}: what a recipe needs, before anything runs. */
+/** {@code steel plan}: estimates the resources that a recipe needs, without running it. */
 @Command(
         name = "plan",
         description = "Estimate the parameters, memory, disk space and time of a training recipe. Exits with code 2"
                 + " if files that it names are missing, and with 1 if it does not fit this machine.",
         mixinStandardHelpOptions = true)
 public final class PlanCommand implements Callable<Integer> {
-    /** Weights and two moments, fp32. */
+    /** Bytes per parameter: the weight and two optimizer moments in fp32. */
     private static final int STATE_BYTES = 12;
     /** A spare is recommended if the loss of a worker multiplies the busiest worker's leaves by this much. */
     private static final double SPARE_FROM = 1.5;
@@ -185,13 +185,15 @@ public final class PlanCommand implements Callable<Integer> {
     /** @param each JSON pointer to the bytes of one worker */
     private static long hostBytes(ObjectNode plan, String each, int workers) {
         JsonNode memory = plan.path("memory_per_worker");
-        // workers of a machine have the reference in common
+        // the workers of a machine share the reference or frozen weights
         long common = memory.path("reference").asLong()
                 + memory.path("frozen_weights").asLong();
         return plan.at(each).asLong() * workers - common * (workers - 1);
     }
 
-    /** The remaining workers take over the optimizer state and the leaves of a lost one. */
+    /**
+     * Warns if memory would run out after a worker is lost, when the others take over its optimizer state and leaves.
+     */
     private void warnOfLoss(ObjectNode plan, Layout layout) {
         int here = Math.min(layout.onHost(), layout.workers() - 1);
         long needed = hostBytes(plan, "/one_worker_fewer/memory_bytes", here);
@@ -205,7 +207,7 @@ public final class PlanCommand implements Callable<Integer> {
         }
     }
 
-    /** @param here workers on this machine */
+    /** @param here the number of workers on this machine */
     private static List<String> misfits(ObjectNode plan, int here) {
         List<String> misfits = new ArrayList<>();
         long needed = hostBytes(plan, "/memory_per_worker/total", here);
@@ -219,7 +221,7 @@ public final class PlanCommand implements Callable<Integer> {
         return misfits;
     }
 
-    /** Says how a rate is written. */
+    /** Parses a link rate, and reports the expected format if it is invalid. */
     static final class Rate implements ITypeConverter<LinkRate> {
         @Override
         public LinkRate convert(String text) {
@@ -327,7 +329,7 @@ public final class PlanCommand implements Callable<Integer> {
         return plan;
     }
 
-    /** Adds what the loss of a worker changes. */
+    /** Adds the estimates for running with one worker fewer. */
     private static void oneFewer(ObjectNode plan, int workers, WorkerNeeds before, WorkerNeeds after) {
         ObjectNode fewer = plan.putObject("one_worker_fewer")
                 .put("workers", workers - 1)
@@ -346,7 +348,7 @@ public final class PlanCommand implements Callable<Integer> {
         return gpuMemory == null ? GpuProbe.find() : Optional.of(GpuBudget.ofSize((long) (gpuMemory * (1L << 30))));
     }
 
-    /** Measures the data plane, and adds what a step sends between machines. */
+    /** Measures the data plane, and adds a step's traffic between machines. */
     private NetworkPlan network(ObjectNode plan, RunSpec.Training run, Layout layout) throws IOException {
         int cores = Runtime.getRuntime().availableProcessors();
         int threads = layout.perMachine() * ExchangeSettings.aeron().tcpThreadsFor(cores);

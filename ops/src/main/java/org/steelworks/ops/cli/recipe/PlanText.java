@@ -9,11 +9,11 @@ import java.util.Locale;
 import org.steelworks.ops.lab.LinkRate;
 import org.steelworks.ops.run.files.Eta;
 
-/** The JSON of {@code steel plan} as a table. */
+/** Prints the JSON result of {@code steel plan} as a table. */
 final class PlanText {
     private static final double DAY = 86_400;
 
-    /** More machines must shorten a step to this share of its time. */
+    /** More machines are only recommended if they cut the step time to this fraction. */
     private static final double WORTHWHILE = 0.95;
 
     private PlanText() {}

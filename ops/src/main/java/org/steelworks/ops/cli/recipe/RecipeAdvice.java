@@ -21,8 +21,8 @@ import org.steelworks.ops.run.data.SourcePasses;
 import org.steelworks.text.tokens.Tokenizer;
 
 /**
- * What a training recipe may do that nobody wants, seen from the recipe, the shards' indexes and the tokenizer. Nothing of it
- * stops a run. Files that are not here or cannot be read are left to those who need them. Waits for disks.
+ * Warns about likely mistakes in a pretraining recipe, based on the recipe, the shard indexes and the tokenizer. The
+ * warnings never stop a run. Missing or unreadable files are ignored here. Reads from disk.
  */
 public final class RecipeAdvice {
     private final Recipe recipe;
@@ -35,7 +35,7 @@ public final class RecipeAdvice {
         this.blockLength = spec.data().sequenceLength() + 1;
     }
 
-    /** Each with the place of its key; none for recipes that read no shards. */
+    /** Returns the warnings with the source location of their keys. Empty for recipes that read no shards. */
     public static List<RecipeProblem> of(Recipe recipe) {
         return recipe.spec().kind() == RunKind.PRETRAIN ? new RecipeAdvice(recipe).all() : List.of();
     }
@@ -69,7 +69,7 @@ public final class RecipeAdvice {
         return new RecipeProblem(RecipeProblem.Code.CONTRADICTION, recipe.place(key), key, said.what(), said.hint());
     }
 
-    /** As the shards have it, or else the tokenizer. */
+    /** Returns the end token from the shard index, or else from the tokenizer. */
     private OptionalInt endToken() {
         for (ShardSource source : spec.data().train()) {
             Optional<ShardIndex> index = index(Path.of(source.path()));
@@ -98,7 +98,7 @@ public final class RecipeAdvice {
         }
     }
 
-    /** Blocks that hold text, or 0 where that cannot be told. */
+    /** Returns the number of blocks that hold text, or 0 if unknown. */
     private long blocks(Path path) {
         Optional<ShardIndex> index = index(path);
         if (index.isPresent()) {

@@ -17,7 +17,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** A recipe file and what stands above it. */
+/** The options for a recipe file and its overrides. */
 public final class RecipeOptions {
     @Spec(Spec.Target.MIXEE)
     private CommandSpec command;
@@ -40,15 +40,15 @@ public final class RecipeOptions {
         return read(null);
     }
 
-    /** @param dir a folder whose run, if it has one, keeps the commits of its hub models; or null */
+    /** @param dir a run folder whose pinned hub commits are kept, or null */
     public Recipe read(Path dir) {
         return read(command, recipe, sets, dir);
     }
 
     /**
-     * A recipe that a training command takes.
+     * Returns the recipe if it is a training recipe.
      *
-     * @throws CommandFailure where it is of another kind, naming the command for it
+     * @throws CommandFailure otherwise; the message names the right command
      */
     public static Recipe training(Recipe recipe, Path file) {
         RunKind kind = recipe.spec().kind();
@@ -62,7 +62,10 @@ public final class RecipeOptions {
         return recipe;
     }
 
-    /** The recipe, or each of its stages, for the run that a folder may hold: an absent {@code data.template} is the run's. */
+    /**
+     * Adapts a recipe and its stages to the run in a folder, if any. An unset {@code data.template} takes the run's
+     * value.
+     */
     public static Recipe resuming(Recipe recipe, Path dir) throws IOException {
         PipelineStages folders = new PipelineStages(recipe, dir);
         List<Recipe> stages = new ArrayList<>();
@@ -72,7 +75,9 @@ public final class RecipeOptions {
         return FolderRecipe.resuming(new Recipe(recipe.spec(), recipe.settings(), stages), dir, RunRecipes.reader());
     }
 
-    /** Reads a recipe file with options and environment above it; {@code dir} is as for {@link #read(Path)}. */
+    /**
+     * Reads a recipe file with overrides from options and the environment. {@code dir} is as for {@link #read(Path)}.
+     */
     public static Recipe read(CommandSpec command, Path file, List<String> sets, Path dir) {
         if (!Files.exists(file)) {
             throw new CommandFailure(

@@ -8,7 +8,7 @@ import org.steelworks.ops.run.data.SourcePasses;
 import org.steelworks.ops.run.finetune.TuningPasses;
 import org.steelworks.ops.run.finetune.Workload;
 
-/** The passes of a recipe over its sources, before its run starts. Waits for disks. */
+/** Estimates how many passes a recipe makes over each data source, before its run starts. Reads from disk. */
 public final class RecipePasses {
     private RecipePasses() {}
 
@@ -31,7 +31,7 @@ public final class RecipePasses {
         return lines;
     }
 
-    /** Empty for a fork, whose data are those of its parent's folder. */
+    /** Returns no passes for a fork, whose data come from its parent's folder. */
     static SourcePasses of(Recipe recipe, Workload workload) {
         RunSpec.Training run = recipe.training();
         if (run.fork() != null) {

@@ -19,14 +19,17 @@ import org.steelworks.ops.run.files.SettingsRule.Warning;
 import org.steelworks.ops.run.finetune.ExampleCount;
 import org.steelworks.ops.run.finetune.UntrainedEnd;
 
-/** Prints what {@link SettingsRule} finds in a recipe and its stages, each with the place of its key. Waits for disks. */
+/**
+ * Prints the {@link SettingsRule} warnings for a recipe and its stages, each with its key's source location. Reads from
+ * disk.
+ */
 public final class RecipeWarnings {
-    /** For machines of which nothing is known. */
+    /** Used when the available CPUs are unknown. */
     private static final Cpus UNKNOWN = new Cpus(0, 0, 0);
 
     private RecipeWarnings() {}
 
-    /** Workers of a recipe on machines like this one. */
+    /** Returns the CPU usage of a recipe's workers on machines like this one. */
     public static Cpus here(Recipe recipe, int workers, int machines) {
         return new Cpus(
                 workers,
@@ -40,9 +43,9 @@ public final class RecipeWarnings {
     }
 
     /**
-     * Prints the warnings of a job of any kind.
+     * Prints the warnings for a job of any kind.
      *
-     * @param status of its cluster, as the API gives it
+     * @param status the cluster's status from the API
      */
     public static void print(Recipe recipe, String job, JsonNode status, PrintWriter err) {
         if (recipe.spec().kind().trains()) {
@@ -62,7 +65,7 @@ public final class RecipeWarnings {
         UntrainedEnd.warning(recipe.training()).ifPresent(found -> print(recipe, "", found, err));
     }
 
-    /** Cores are not idle where another job may take them. */
+    /** Returns the job's CPU usage on the cluster. It is unknown if another active job may use the spare cores. */
     private static Cpus cluster(RunSpec.Training run, String job, JsonNode status) {
         for (JsonNode other : status.path("jobs")) {
             String state = other.path("state").asText();

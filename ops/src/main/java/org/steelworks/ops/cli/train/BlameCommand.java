@@ -31,7 +31,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code steel blame}: the spikes of a run, and the samples behind one. */
+/** {@code steel blame}: lists a run's loss spikes, and finds the samples that caused one. */
 @Command(
         name = "blame",
         description = {
@@ -42,7 +42,7 @@ import picocli.CommandLine.Spec;
         mixinStandardHelpOptions = true)
 public final class BlameCommand implements Callable<Integer> {
 
-    /** Smaller rises, as fractions of the usual level, are not worth a look. */
+    /** The minimum rise that counts as a spike, as a fraction of the usual level. */
     private static final double LOSS_RISE = 0.02;
 
     private static final double NORM_RISE = 0.5;
@@ -183,7 +183,7 @@ public final class BlameCommand implements Callable<Integer> {
                 + " --skip " + blame.skip().stream().map(String::valueOf).collect(Collectors.joining(","));
     }
 
-    /** As one word of a shell command. */
+    /** Quotes text as one shell argument. */
     private static String word(String text) {
         return text.matches("[\\w./@+-]+")
                 ? text

@@ -26,7 +26,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code steel checkpoint}: looks at checkpoints, and copies them to and from a mirror. */
+/** {@code steel checkpoint}: inspects checkpoints, and copies them to and from a mirror. */
 @Command(
         name = "checkpoint",
         description = "List, verify, hash, inspect, mirror or restore checkpoints.",
@@ -190,7 +190,7 @@ public final class CheckpointCommand implements Runnable {
         return List.of(new CheckpointCatalog.Listing(one.manifest().facts().step(), one, null));
     }
 
-    /** A checkpoint of which every checksum was verified. */
+    /** Finds a checkpoint, and verifies all its checksums. */
     private CheckpointFolder find(Path given, Long step) throws IOException {
         Path dir = StepArguments.local(spec, given);
         mustExist(dir);

@@ -27,7 +27,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code steel compare}: how training runs differ. */
+/** {@code steel compare}: shows how training runs differ. */
 @Command(
         name = "compare",
         description =

@@ -34,14 +34,14 @@ import org.steelworks.ops.transfer.mirror.MirrorRestore;
 import org.steelworks.ops.transfer.mirror.MirrorWriter;
 import picocli.CommandLine.Model.CommandSpec;
 
-/** What commands do with the mirror of a run that is not training. */
+/** Restores and updates the S3 mirror of a run that is not training, with console output. */
 record ConsoleMirror(CommandSpec command) {
     /** In a resolved recipe, this is the first key of its section. */
     private static final Pattern CHECKPOINT_DIR = Pattern.compile("(?m)^(checkpoint:\n  dir: ).*");
 
     /**
-     * Restores the run, or the stages of the pipeline, that a new folder resumes. Otherwise it checks that the mirrors are free. This
-     * precedes reading the recipe, whose model and parent may exist only in the mirror.
+     * With {@code resume}, restores a run or a pipeline's stages into a new folder. Otherwise checks that their mirrors
+     * are unused. Runs before the recipe is resolved, because its model and parent may exist only in the mirror.
      */
     void beforeTraining(Path recipe, List<String> sets, Path folder, boolean resume) throws IOException {
         Map<Path, CheckpointSpec> runs = RecipeReader.checkpoints(recipe, new Overrides(sets, System.getenv()), folder);

@@ -12,7 +12,9 @@ import org.steelworks.ops.node.wiring.JobFollower;
 import org.steelworks.ops.run.curves.StepMetricsJson;
 import org.steelworks.ops.run.files.Eta;
 
-/** Shows a training run: its steps as a {@link StatusLine}; losses, joins and recoveries as they happen. */
+/**
+ * Shows a training run's steps on a {@link StatusLine}, and prints events such as lost workers, joins and recoveries.
+ */
 final class ConsoleProgress implements JobFollower.Listener {
     private static final List<String> SHOWN = List.of(
             "examples",
@@ -44,7 +46,7 @@ final class ConsoleProgress implements JobFollower.Listener {
     private static final String REWARD = "reward";
 
     private final StatusLine status;
-    /** Of the curve: losses, or rewards where a run has them, for the loss of such a run says nothing. */
+    /** The sparkline's values: losses, or rewards if the run has them, because its loss is then uninformative. */
     private final List<Double> curve = new ArrayList<>();
 
     private final Eta eta = new Eta();
@@ -163,7 +165,7 @@ final class ConsoleProgress implements JobFollower.Listener {
                 .add("left " + Eta.text(eta.left(Math.max(0, steps - step))));
     }
 
-    /** What the run is to make larger or smaller. */
+    /** Adds the metrics of the training objective: the reward or the loss. */
     private FittedLine goal(FittedLine line) {
         if (last.has(REWARD)) {
             return line.add(figure("reward %.3f", REWARD))
@@ -181,7 +183,7 @@ final class ConsoleProgress implements JobFollower.Listener {
         return String.format(Locale.ROOT, format, last.path(key).asDouble());
     }
 
-    /** False for a job that had finished before. */
+    /** Whether any event arrived. False for a job that had already finished. */
     boolean hadEvents() {
         return hadEvents;
     }

@@ -25,8 +25,8 @@ import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
 /**
- * {@code steel continue}: more steps for a run that has done its own. Weights, moments, samples and learning rate go on where they
- * are; the decay of the learning rate ends where it would have ended.
+ * {@code steel continue}: trains a finished run for more steps. The weights, optimizer state, data position and
+ * schedule continue from the last step. The learning rate decay is not extended.
  */
 @Command(
         name = "continue",
@@ -90,7 +90,9 @@ public final class ContinueCommand implements Callable<Integer> {
         return training.run(spec, recipe, recorded.toString(), folder);
     }
 
-    /** The record alone counts: a variable that is set today was not the run's. */
+    /**
+     * Reads the recorded recipe without environment overrides, because the current variables may differ from the run's.
+     */
     private Recipe read(Path recorded, List<String> overrides) {
         return RecipeOptions.training(
                 HubRecipes.read(spec, recorded, new Overrides(overrides, Map.of()), null), recorded);

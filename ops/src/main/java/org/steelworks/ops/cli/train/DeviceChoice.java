@@ -20,7 +20,9 @@ import org.steelworks.gpu.tensor.GpuSetup;
 import org.steelworks.gpu.tensor.Placement;
 import picocli.CommandLine.Option;
 
-/** The device of the commands that write their own recipe. They use the GPUs that are set up. */
+/**
+ * The {@code --device} option of commands that write their own recipe. The default is to use GPUs if they are set up.
+ */
 public final class DeviceChoice {
     private static final String SETTING = "train.device=";
     private static final Pattern CUDA_RECIPE = Pattern.compile("(?m)^  device: +[\"']?cuda");
@@ -66,10 +68,10 @@ public final class DeviceChoice {
     }
 
     /**
-     * This machine's first GPU and the following ones of its kind; empty for a run on the CPU.
+     * Returns this machine's first GPU and the identical ones that follow it; empty for a run on the CPU.
      *
-     * @param say told if the CPU will be used on a machine with a GPU
-     * @throws DeviceMissingException if a GPU is asked for or set up, but cannot be used
+     * @param say receives a notice if the CPU will be used on a machine with a GPU
+     * @throws DeviceMissingException if a GPU is requested or set up, but cannot be used
      */
     public static List<GpuBudget> gpus(Optional<TrainSpec.Device> asked, Consumer<String> say) {
         GpuSetup setup = GpuSetup.here();
@@ -84,21 +86,21 @@ public final class DeviceChoice {
 
         try (DeviceThread thread = DeviceThread.start(Placement.CUDA, DeviceSettings.DEFAULT)) {
             GpuBudget first = thread.call("measure the GPU", GpuProbe::require);
-            // different cards compute different bits, so they cannot share a run
+            // different GPU models give different numerical results, so they cannot share a run
             return GpuProbe.all().stream()
                     .takeWhile(gpu -> gpu.capability() == first.capability() && gpu.totalBytes() == first.totalBytes())
                     .toList();
         }
     }
 
-    /** The line that tells the user of the choice. */
+    /** Describes the chosen GPUs in one line for the user. */
     public static String describe(int gpus, GpuBudget first, TrainSpec.Precision precision) {
         return "Device: " + gpus + (gpus == 1 ? " GPU" : " GPUs") + " with " + GpuBudget.size(first.freeBytes())
                 + " free of " + GpuBudget.size(first.totalBytes()) + ", in " + precision.key()
                 + (first.hasBf16() ? "" : " because the card has no bf16");
     }
 
-    /** Where this process generates text with a run's model. */
+    /** Returns the device on which this process generates text with a run's model. */
     public static ModelDevice forAnswers(RunSpec.Training run) {
         int threads = run.cluster().threadsPerWorker();
         return run.train().device() == TrainSpec.Device.CUDA

@@ -4,17 +4,17 @@ import java.nio.file.Path;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.gpu.optim.LearningRateSchedule;
 
-/** Whether steps that a run is given would be computed for nothing, because their learning rate is 0. */
+/** Detects added steps that would change nothing because their learning rate is 0. */
 public final class IdleStepsRule {
     private IdleStepsRule() {}
 
     /**
-     * Decides.
+     * Checks the steps that are added to a run.
      *
-     * @param train with the new steps
-     * @param done steps before them
-     * @param run its folder, for the advice
-     * @return why steps would change nothing and what to do, or null where all of them change something
+     * @param train the settings, including the new steps
+     * @param done the number of completed steps
+     * @param run the run's folder, which the message mentions
+     * @return an explanation with a remedy, or null if all new steps have a positive learning rate
      */
     public static String reason(TrainSpec train, long done, Path run) {
         String what = idle(train, done);
@@ -32,7 +32,7 @@ public final class IdleStepsRule {
                 + " anyway";
     }
 
-    /** Which of the steps after {@code done} would change nothing; null where there are none. */
+    /** Describes the steps after {@code done} whose learning rate is 0. Returns null if there are none. */
     static String idle(TrainSpec train, long done) {
         long first = firstIdle(train, done);
         long idle = train.steps() - first;
@@ -45,7 +45,9 @@ public final class IdleStepsRule {
                         + " new steps would change nothing";
     }
 
-    /** The first new step, counted from 0, without a rate; the schedule does not rise again once it has fallen to 0. */
+    /**
+     * Finds the first new step (0-based) whose learning rate is 0. Binary search works because the rate then stays 0.
+     */
     private static long firstIdle(TrainSpec train, long done) {
         LearningRateSchedule schedule = LearningRateSchedule.of(train);
         long low = done;

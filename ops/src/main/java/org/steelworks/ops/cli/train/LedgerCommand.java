@@ -19,7 +19,7 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code steel ledger}: whether a run's steps are what its ledger says. */
+/** {@code steel ledger}: recomputes a run's steps and compares them with its ledger. */
 @Command(
         name = "ledger",
         description = "Check that a run is reproducible: recompute its steps and compare them with its ledger (the"

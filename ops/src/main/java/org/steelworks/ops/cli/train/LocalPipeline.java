@@ -14,14 +14,14 @@ import org.steelworks.ops.jobs.eval.EvalMain;
 import org.steelworks.ops.jobs.pipeline.PipelineStages;
 import picocli.CommandLine.Model.CommandSpec;
 
-/** The stages of a pipeline on this machine, one after another. Those that are done are passed over quickly. */
+/** Runs the stages of a pipeline in order on this machine. Completed stages return quickly. */
 record LocalPipeline(CommandSpec command, LocalTraining training, PipelineStages stages) {
 
     /**
-     * Runs all, or until one is stopped.
+     * Runs all stages, or until one is stopped.
      *
-     * @param name of the pipeline's recipe
-     * @return exit code
+     * @param name the name of the pipeline's recipe
+     * @return the exit code
      */
     int run(String name) throws Exception {
         for (int stage = 0; stage < stages.count(); stage++) {

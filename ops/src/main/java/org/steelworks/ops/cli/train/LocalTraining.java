@@ -37,7 +37,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 
-/** Training on an embedded cluster of this machine, followed on the console. */
+/** Trains on an embedded cluster on this machine, and shows the progress on the console. */
 public final class LocalTraining {
     @Option(
             names = "--workers",
@@ -62,7 +62,7 @@ public final class LocalTraining {
     private boolean succeeded;
     private boolean announcedCpu;
 
-    /** What the options change in the recipe. */
+    /** Returns the recipe overrides that the options imply. */
     public List<String> overrides() {
         List<String> overrides = new ArrayList<>();
         if (workers != null) {
@@ -81,17 +81,17 @@ public final class LocalTraining {
     }
 
     /**
-     * Runs a recipe to its end.
+     * Trains until the run ends.
      *
-     * @param recipe with the {@link #overrides}
-     * @param name what to call it
-     * @param folder of the run's files; absolute
-     * @return exit code
-     * @throws CommandFailure when the folder holds another run, or the run fails
-     * @throws DeviceMissingException when this machine has no device as the recipe wants
+     * @param recipe the recipe with the {@link #overrides} applied
+     * @param name the recipe's display name
+     * @param folder the absolute run folder
+     * @return the exit code
+     * @throws CommandFailure if the folder holds another run, or the run fails
+     * @throws DeviceMissingException if this machine lacks the recipe's device
      */
     public int run(CommandSpec command, Recipe recipe, String name, Path folder) throws Exception {
-        // A command with --device has already said which device it uses.
+        // A command with --device has already printed which device it uses.
         if (!announcedCpu
                 && recipe.training().train().device() == TrainSpec.Device.CPU
                 && command.findOption("--device") == null) {
@@ -111,7 +111,7 @@ public final class LocalTraining {
         if (refusal != null) {
             throw new CommandFailure(CommandFailure.USAGE, refusal);
         }
-        // the run's recipe keeps the threads that it began with: its chapters say how many it has now
+        // the recorded recipe keeps the initial thread count; the chapters record the current one
         String text = there == null ? recipe.resolvedYaml() : RunThreads.in(recipe.resolvedYaml(), there.recorded());
 
         int slots = workers != null ? workers : Math.min(recipe.spec().cluster().maxWorkers(), devices(recipe));
@@ -168,7 +168,10 @@ public final class LocalTraining {
         }
     }
 
-    /** Without an option, and where the recipe says nothing new, a run goes on with the threads that it has. */
+    /**
+     * Returns the threads per worker. A resumed run keeps its current count, unless the option or the recipe changes
+     * it.
+     */
     private int kernelThreads(Recipe recipe, RunThreads there) {
         int asked = recipe.spec().cluster().threadsPerWorker();
         boolean isDefault = recipe.settings().stream()
@@ -179,20 +182,20 @@ public final class LocalTraining {
         return threads == null && there != null && (saysNothing || asked == there.recorded()) ? there.present() : asked;
     }
 
-    /** What is compared with the run's recipe: a new chapter may have other threads. */
+    /** Returns the recipe text to compare with the run's. A new chapter may change the thread count. */
     private String resolved(Recipe recipe, RunThreads there, int kernelThreads) {
         boolean free = chapter.asked() && there != null;
         return RunThreads.in(recipe.resolvedYaml(), free ? there.present() : kernelThreads);
     }
 
-    /** As many workers as this machine has devices for: cores, or NVIDIA devices, of which each gets its own. */
+    /** Returns the number of workers that this machine supports: one per GPU, or one per core on CPUs. */
     private static int devices(Recipe recipe) {
         return recipe.training().train().device() == TrainSpec.Device.CUDA
                 ? Math.max(1, CudaDevices.here().names().size())
                 : Runtime.getRuntime().availableProcessors();
     }
 
-    /** Whether the last run came to its end, and was not stopped before. */
+    /** Whether the last run finished all its steps. */
     public boolean succeeded() {
         return succeeded;
     }

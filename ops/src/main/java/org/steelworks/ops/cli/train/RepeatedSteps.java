@@ -9,13 +9,13 @@ import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.ops.run.files.FolderRecipe;
 
 /**
- * The steps that a run computes again when it is taken up: those behind its newest checkpoint.
+ * The steps after the newest checkpoint, which a run recomputes when it resumes.
  *
- * @param saved step of that checkpoint, 0 for none
- * @param done steps that the run has taken
+ * @param saved the step of that checkpoint, or 0 if there is none
+ * @param done the number of steps that the run has completed
  */
 public record RepeatedSteps(long saved, long done) {
-    /** Those of a run in a folder. Only reads; blocks on the disk. */
+    /** Reads the step counts from a run's folder. Changes nothing on disk. */
     static RepeatedSteps of(Path run, Path checkpoints) throws IOException {
         long saved = Files.isDirectory(checkpoints)
                 ? new CheckpointCatalog(new DirectoryStore(checkpoints)).newestStep()
@@ -23,7 +23,7 @@ public record RepeatedSteps(long saved, long done) {
         return new RepeatedSteps(saved, FolderRecipe.steps(run));
     }
 
-    /** For people; empty where there are none. */
+    /** Returns a message for the user, or empty if no step is repeated. */
     public Optional<String> sentence() {
         if (done <= saved) {
             return Optional.empty();

@@ -18,7 +18,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code steel train}: a recipe on an embedded cluster of this machine. */
+/** {@code steel train}: runs a recipe on an embedded cluster on this machine. */
 @Command(
         name = "train",
         description = "Pretrain or fine-tune (SFT, DPO, GRPO) a model from a recipe on this machine, with N worker"

@@ -11,13 +11,13 @@ import java.util.Optional;
 import org.steelworks.core.generation.Fingerprint;
 
 /**
- * What a process says of an evaluation once model and data are loaded. All of one job must say the same, or their answers
- * would not be those of one machine.
+ * The metadata that an evaluation process reports after loading the model and data. All processes of a job must report
+ * the same, so that their results equal those of a single machine.
  *
- * @param identity digest of model and settings
- * @param device what results depend on besides, by name
- * @param samples of each task or subject, in the order of the results
- * @param batches the batch size of each task that generates several answers at once
+ * @param identity the digest of the model and settings
+ * @param device the entries of the device's fingerprint
+ * @param samples the sample count of each task or subject, in result order
+ * @param batches the batch size of each task that uses batched generation
  */
 record EvalAbout(
         String identity,
@@ -30,7 +30,7 @@ record EvalAbout(
         batches = batches == null ? Map.of() : new LinkedHashMap<>(batches);
     }
 
-    /** Why answers of the other do not belong to this, a sentence; empty where they do. */
+    /** Returns a sentence on why the other process's results are incompatible, or empty if they are compatible. */
     Optional<String> difference(EvalAbout other) {
         if (!identity.equals(other.identity) || !samples.equals(other.samples)) {
             return Optional.of("the model, tokenizer or data on that node differ from those that the evaluation"

@@ -20,8 +20,8 @@ import org.steelworks.ops.run.files.RunFolder;
 import org.steelworks.ops.run.files.RunRecipes;
 
 /**
- * Files of an evaluation's job: {@code recipe.resolved.yaml}, {@code evaluation.yaml} with the checkpoint that was the newest
- * at the start, {@code evaluation.json} with {@link EvalAbout}, {@code results}.
+ * The files of an evaluation job: {@code recipe.resolved.yaml}, {@code evaluation.yaml} (pins the checkpoint that was
+ * newest at the start), {@code evaluation.json} (the {@link EvalAbout}) and {@code results}.
  */
 final class EvalFolder {
     private static final String PINNED = "evaluation.yaml";
@@ -39,7 +39,7 @@ final class EvalFolder {
         this.held = held;
     }
 
-    /** Opens the folder for the model that was chosen before, or else for that of the recipe. */
+    /** Opens the folder for the pinned model, or for the recipe's model if none is pinned yet. */
     static EvalFolder open(RunRequest request) throws IOException {
         Optional<EvalFolder> begun = begun(request);
         return begun.isPresent()
@@ -47,7 +47,10 @@ final class EvalFolder {
                 : open(request, Path.of(request.recipe().evaluation().model()));
     }
 
-    /** The task that chooses the job's checkpoint; empty where none is needed, or an earlier choice still holds. */
+    /**
+     * Returns the task that chooses the job's checkpoint, or empty if none is needed or an earlier choice is still
+     * valid.
+     */
     static Optional<FindCheckpoint> search(RunRequest request) throws IOException {
         EvaluationSpec wanted = request.recipe().evaluation();
         if (wanted.checkpoints().equals(EvaluationSpec.ALL)) {
@@ -64,7 +67,7 @@ final class EvalFolder {
                 : Optional.empty();
     }
 
-    /** What was begun before; empty where nothing was. */
+    /** Opens an evaluation that was started earlier, if there is one. */
     static Optional<EvalFolder> begun(RunRequest request) throws IOException {
         Path pinned = request.dir().resolve(PINNED);
         if (!Files.exists(pinned)) {
@@ -95,25 +98,25 @@ final class EvalFolder {
         return RunRecipes.reader().read(text, PINNED, dir, overrides);
     }
 
-    /** Resolved text with the very model that is scored, where that is now. */
+    /** Returns the resolved recipe, with the current path of the pinned model. */
     String recipe() {
         Path place = held.place();
         return place.toString().equals(model()) ? recipe.resolvedYaml() : with(recipe, dir, place);
     }
 
-    /** The run need not keep the model any more. */
+    /** Releases the held checkpoint and deletes the replayed model, if any. */
     void release() throws IOException {
         held.release();
         Disk.delete(dir.resolve(REPLAYED));
     }
 
-    /** Another model is scored next. */
+    /** Unpins the model, so that another can be scored next. */
     void forget() throws IOException {
         Files.deleteIfExists(dir.resolve(ABOUT));
         Files.deleteIfExists(dir.resolve(PINNED));
     }
 
-    /** When the job began, milliseconds since 1970. */
+    /** The job's start time in epoch milliseconds. */
     long beganMs() throws IOException {
         return Files.getLastModifiedTime(dir.resolve(PINNED)).toMillis();
     }
@@ -146,7 +149,7 @@ final class EvalFolder {
         Disk.replace(dir.resolve(ABOUT), about.write());
     }
 
-    /** Whether the results are there: their journal goes after them. */
+    /** Whether the results are complete. The sample journal is deleted after they are written. */
     boolean isPublished(EvalAbout about) throws IOException {
         Optional<Path> newest = EvalScores.file(dir);
         return newest.isPresent()

@@ -25,11 +25,10 @@ import org.steelworks.ops.jobs.eval.EvalProtocol.Why;
 import org.steelworks.ops.transfer.copy.RunCopies;
 
 /**
- * Has processes for evaluations on a node with the role {@code gpu}, as many as it has worker slots. Starting one blocks
- * shortly: spawn on the blocking dispatcher. Its end kills them.
+ * Runs evaluation processes on a node with the role {@code gpu}, at most one per worker slot, and kills them when it
+ * stops. Starting a process blocks briefly, so spawn this actor on the blocking dispatcher.
  */
 public final class EvalHost extends AbstractBehavior<EvalHost.Command> {
-    /** Messages. */
     public sealed interface Command {}
 
     /** Published on the node's event stream: whether the worker of a slot serves a run. */
@@ -45,7 +44,7 @@ public final class EvalHost extends AbstractBehavior<EvalHost.Command> {
 
     private record AskerGone(String process) implements Command {}
 
-    /** A process that somebody waits for, or what became of it. */
+    /** The state of a requested process, kept until its requester terminates. */
     private static final class Held {
         private final ActorRef<EvalProtocol.Report> asker;
         private final Map<Long, String> answers = new TreeMap<>();
@@ -76,16 +75,16 @@ public final class EvalHost extends AbstractBehavior<EvalHost.Command> {
     private final Map<Integer, RunId> copied = new HashMap<>();
 
     private final Map<String, Held> held = new HashMap<>();
-    /** Slots of the processes whose end was not told yet, those killed included: they have memory. */
+    /** Slots whose process has not exited yet. This includes killed processes, which still hold memory. */
     private final BitSet alive = new BitSet();
-    /** Slots whose GPU a run uses. A reference pass leaves them alone. */
+    /** Slots whose GPU a training run uses. A reference pass does not use them. */
     private final BitSet training = new BitSet();
 
     /**
-     * A host.
+     * Creates the host.
      *
-     * @param most processes at a time
-     * @param node folder of the node's files
+     * @param most the maximum number of concurrent processes
+     * @param node the node's data folder
      */
     public static Behavior<Command> create(int most, Path node) {
         return Behaviors.setup(context -> new EvalHost(context, most, node));

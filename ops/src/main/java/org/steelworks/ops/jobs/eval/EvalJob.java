@@ -32,10 +32,13 @@ import org.steelworks.ops.run.files.RunNews;
 import org.steelworks.ops.run.scores.NextCheckpoint;
 
 /**
- * A job of kind {@code eval}: has processes on the cluster's machines answer samples, and keeps each answer at once. States:
- * answering → publishing → ended. A sample's answer does not depend on who gives it, so neither do the results; a job that is
- * launched again goes on behind the answers that it has. With all checkpoints of a run it begins anew with each, and waits for
- * the next while the run trains. Blocks on the journal: spawn on the blocking dispatcher.
+ * A job of kind {@code eval}. Distributes samples to processes across the cluster, and journals each answer as it
+ * arrives. States: answering → publishing → ended.
+ *
+ * <p>Results do not depend on which process answers a sample. A relaunched job skips the samples in its journal. To
+ * score all checkpoints of a run, the job repeats this cycle for each, and waits for new ones while the run trains.
+ *
+ * <p>Blocks on the journal, so spawn it on the blocking dispatcher.
  */
 public final class EvalJob extends ProcessPoolJob {
     private static final long CHOOSE_NS = Duration.ofSeconds(2).toNanos();
@@ -45,7 +48,7 @@ public final class EvalJob extends ProcessPoolJob {
     private record Over(String how) implements Message {}
 
     private final EvalTurns turns;
-    /** Null while the next checkpoint is waited for. */
+    /** Null while waiting for the next checkpoint. */
     private EvalFolder folder;
 
     private EvalAbout about;
@@ -55,7 +58,7 @@ public final class EvalJob extends ProcessPoolJob {
     private String publishedRecipe = "";
     private String published = "";
     private String failure = "";
-    /** Questions of the checkpoints before this one. */
+    /** The number of samples scored for earlier checkpoints. */
     private long before;
 
     private long choseNs;
@@ -63,7 +66,7 @@ public final class EvalJob extends ProcessPoolJob {
     /**
      * Starts the job.
      *
-     * @param watcher hears what is told of the job
+     * @param watcher receives the job's events
      */
     public static Behavior<RunCommand> launch(RunRequest request, Consumer<RunNews> watcher, Clock clock) {
         return Behaviors.setup(context -> {
@@ -101,7 +104,7 @@ public final class EvalJob extends ProcessPoolJob {
         guarded(() -> turn(first));
     }
 
-    /** Goes on with the next checkpoint, or waits for it, or ends. */
+    /** Starts scoring the next checkpoint, waits for one, or ends the job. */
     private void turn(NextCheckpoint next) throws IOException {
         about = null;
         book = null;
@@ -156,7 +159,9 @@ public final class EvalJob extends ProcessPoolJob {
 
     // ---- answering
 
-    /** The first process, or one before this job was launched again, has said what there is to answer. */
+    /**
+     * Sets up the journal and tracker from the metadata that the first process reported, possibly before a relaunch.
+     */
     private void begin(EvalAbout first) throws IOException {
         about = first;
         if (folder.isPublished(first)) {
@@ -301,7 +306,7 @@ public final class EvalJob extends ProcessPoolJob {
         }
     }
 
-    /** A checkpoint that is damaged or gone does not keep the next ones from their turn. */
+    /** Skips a damaged or deleted checkpoint, so that later ones are still scored. Otherwise fails the job. */
     @Override
     void impossible(String reason) {
         guarded(() -> {
@@ -325,7 +330,7 @@ public final class EvalJob extends ProcessPoolJob {
                 .collect(Collectors.joining(", "));
     }
 
-    // ---- the end
+    // ---- shutdown
 
     @Override
     long done() {

@@ -38,9 +38,9 @@ import org.steelworks.ops.run.finetune.EvalRewards;
 import org.steelworks.ops.run.scores.RunScores;
 
 /**
- * A process that loads a model and answers samples, or writes the results of those that are answered, or verifies steps of a run.
- * It also scores the pairs of a DPO run. It reads lines of JSON
- * from standard input, first {@link Begin}, and ends with it; {@link EvalProcess} has the other side.
+ * The main class of a child process that answers evaluation samples, writes the final results, verifies a run's steps,
+ * or scores DPO pairs. It reads JSON lines from standard input, starting with a {@link Begin}, and exits when that
+ * stream ends. {@link EvalProcess} is the parent's side.
  */
 public final class EvalMain {
     /** Lines of standard output begin with one of these. */
@@ -53,11 +53,11 @@ public final class EvalMain {
     private static final Logger LOG = LoggerFactory.getLogger(EvalMain.class);
 
     /**
-     * The first line.
+     * The first input line.
      *
-     * @param recipe resolved text
-     * @param out folder of results, with the journal
-     * @param publish when the evaluation began, to write its results; 0 to answer what further lines ask for
+     * @param recipe the resolved recipe text
+     * @param out the results folder, which holds the journal
+     * @param publish the evaluation's start time in epoch milliseconds to write the results, or 0 to serve requests
      */
     record Begin(String recipe, String out, long publish) {
         int threads() throws IOException {
@@ -71,7 +71,7 @@ public final class EvalMain {
         }
     }
 
-    /** Each further line. */
+    /** Each later input line: a request for the samples [from, to) of a task. */
     record Ask(String task, long from, long to) {}
 
     private final BlockingQueue<String> lines = new LinkedBlockingQueue<>();
@@ -84,7 +84,7 @@ public final class EvalMain {
     /** Runs until standard input ends, or the results are written. */
     public static void main(String[] arguments) {
         PrintStream answers = new PrintStream(new FileOutputStream(FileDescriptor.out), false, StandardCharsets.UTF_8);
-        // whatever libraries have to say is no answer
+        // keeps library output out of the reply stream
         System.setOut(System.err);
         System.exit(new EvalMain(answers).run());
     }
@@ -155,7 +155,7 @@ public final class EvalMain {
         answers.flush();
     }
 
-    /** What a recipe of kind {@code eval} wants, with the results in {@code out}. */
+    /** Converts a recipe of kind {@code eval} to an evaluation spec that writes its results to {@code out}. */
     public static EvalSpec spec(Recipe run, Path out) {
         EvaluationSpec wanted = run.evaluation();
         return new EvalSpec(
@@ -180,7 +180,7 @@ public final class EvalMain {
                         Thinking.AUTO));
     }
 
-    /** A line for this process. */
+    /** Serializes a message as one JSON line. */
     static String line(Object message) {
         return JSON.<JsonNode>valueToTree(message).toString();
     }

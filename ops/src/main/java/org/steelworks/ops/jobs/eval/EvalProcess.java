@@ -15,7 +15,7 @@ import org.steelworks.ops.platform.machine.CudaDevices;
 import org.steelworks.ops.platform.machine.NodeTokens;
 import org.steelworks.ops.platform.machine.WorkerJvm;
 
-/** An {@link EvalMain} that this process started, and that ends with it. Writing to it may block for a moment. */
+/** A child process that runs {@link EvalMain} and exits with this process. Writing to it may block briefly. */
 final class EvalProcess {
     private final ChildProcess process;
 
@@ -27,12 +27,13 @@ final class EvalProcess {
     }
 
     /**
-     * Starts one.
+     * Starts the process. Both callbacks run on a dedicated thread.
      *
-     * @param slot whose GPU it sees
+     * @param slot the worker slot whose GPU it uses
      * @param confined whether it starts without the node's tokens, which a verification's reward command would inherit
-     * @param log where its complaints go
-     * @param heard gets each line that it says, then how it ended, on a thread of its own
+     * @param log the file for its standard error
+     * @param heard receives each output line
+     * @param ended receives the exit reason
      */
     static EvalProcess start(
             EvalMain.Begin begin, int slot, boolean confined, Path log, Consumer<String> heard, Consumer<String> ended)
@@ -69,7 +70,7 @@ final class EvalProcess {
         }
     }
 
-    /** Sends a line; one that has ended does not hear it, which is told otherwise. */
+    /** Sends a line. If the process has exited, the line is dropped and the exit callback reports the failure. */
     void say(String line) {
         try {
             orders.write((line + "\n").getBytes(StandardCharsets.UTF_8));

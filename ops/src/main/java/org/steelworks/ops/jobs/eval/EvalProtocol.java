@@ -4,52 +4,53 @@ import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.receptionist.ServiceKey;
 
 /**
- * Between an evaluation's job and the nodes that have processes for it. Whatever gets lost is made good by the job: it
- * repeats its orders, and answers that it has already change nothing.
+ * Messages between an evaluation job and the nodes that run its processes. Messages may be lost, so the job resends its
+ * orders and ignores duplicate answers.
  */
 public final class EvalProtocol {
-    /** Who has such processes. */
+    /** The receptionist key of the evaluation hosts. */
     public static final ServiceKey<Order> KEY = ServiceKey.create(Order.class, "evaluation-hosts");
 
     private EvalProtocol() {}
 
-    /** What goes between nodes; bound to Jackson CBOR. */
+    /** A message between nodes, serialized with Jackson CBOR. */
     public interface Message {}
 
     /**
-     * Have a process answer these samples; start it where there is none of that name. It lives as long as {@code replyTo}.
+     * Assigns samples to the named process, and starts it if necessary. The process is killed when {@code replyTo}
+     * stops.
      *
-     * @param recipe resolved text, or a {@link ReferenceWork}; empty where the process is known to be there
-     * @param task whose samples; empty: none yet
-     * @param from first sample that the job does not have
-     * @param to end of the slice, exclusive
+     * @param recipe the resolved recipe text or a {@link ReferenceWork}; empty if the process has already started
+     * @param task the task of the samples, or empty if none are assigned yet
+     * @param from the first sample that the job still needs
+     * @param to the end of the slice, exclusive
      * @param confined whether a new process starts without the node's tokens
      */
     public record Order(
             String process, String recipe, String task, long from, long to, ActorRef<Report> replyTo, boolean confined)
             implements Message {}
 
-    /** What is told of a process. */
+    /** A host's report about a process. */
     public sealed interface Report extends Message {
         String process();
     }
 
-    /** It has loaded the model; {@code about} is an {@link EvalAbout} as JSON. */
+    /** The process has loaded the model. {@code about} is an {@link EvalAbout} as JSON. */
     public record Ready(String process, String about) implements Report {}
 
-    /** A sample of its present order; {@code line} is that of the samples file. */
+    /** The result of one sample of the current order. {@code line} is its line in the samples file. */
     public record Answered(String process, long sample, String line) implements Report {}
 
-    /** It has ended, or never began. */
+    /** The process has exited or could not start. */
     public record Ended(String process, Why why, String reason) implements Report {}
 
-    /** Why there is no such process. */
+    /** The reason that a process exited or could not start. */
     public enum Why {
-        /** The node has as many as it takes. */
+        /** The node has no free slot. */
         BUSY,
-        /** Model or data cannot be used there. */
+        /** The model or data cannot be used on that node. */
         UNFIT,
-        /** It was killed or crashed. */
+        /** The process was killed or crashed. */
         LOST
     }
 }

@@ -13,7 +13,7 @@ import java.util.Optional;
 import java.util.stream.Stream;
 import org.steelworks.eval.result.ResultFiles;
 
-/** Scores of an evaluation's job, as its newest file of results has them. */
+/** Reads an evaluation job's scores from its newest results file. */
 public final class EvalScores {
     /** Folder of results in a job's folder. */
     static final String FOLDER = "results";

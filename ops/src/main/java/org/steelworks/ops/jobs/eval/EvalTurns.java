@@ -9,7 +9,10 @@ import org.steelworks.core.spec.EvaluationSpec;
 import org.steelworks.ops.run.scores.CheckpointSeries;
 import org.steelworks.ops.run.scores.NextCheckpoint;
 
-/** What a job scores, one after another: a single model, or a run's checkpoints as they appear. Blocks on the disk. */
+/**
+ * Iterates over the models that a job scores: a single model, or a run's checkpoints as they appear. Blocks on disk
+ * I/O.
+ */
 final class EvalTurns {
     private final RunRequest request;
     /** Null for a single model. */
@@ -30,12 +33,12 @@ final class EvalTurns {
                 request, all ? CheckpointSeries.of(EvalMain.spec(request.recipe(), request.dir()), clock) : null);
     }
 
-    /** Whether there may be several. */
+    /** Whether the job scores a series of checkpoints. */
     boolean many() {
         return series != null;
     }
 
-    /** Chooses the next, whose files {@link #folder} then has. What was begun before comes first. */
+    /** Selects the next model and opens its {@link #folder}. An unfinished evaluation comes first. */
     NextCheckpoint next() throws IOException {
         if (series == null) {
             folder = EvalFolder.open(request);
@@ -60,12 +63,12 @@ final class EvalTurns {
         return folder;
     }
 
-    /** What is scored now, for people. */
+    /** The display name of the current model. */
     String name() {
         return series == null ? folder.model() : "step " + step;
     }
 
-    /** The results are there, or will never be. */
+    /** Releases the current model after it was scored or skipped. */
     void done() throws IOException {
         done = true;
         folder.release();
@@ -75,7 +78,7 @@ final class EvalTurns {
         }
     }
 
-    /** Why the next checkpoint has its turn though this one has no score, a sentence; empty where that would not help. */
+    /** Returns the reason to skip the current checkpoint after a failure, or empty if skipping would not help. */
     Optional<String> passedOver() throws IOException {
         return series == null ? Optional.empty() : series.passedOver(step);
     }

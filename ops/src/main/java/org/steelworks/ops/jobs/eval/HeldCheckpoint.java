@@ -13,15 +13,16 @@ import org.steelworks.core.id.JobId;
 import org.steelworks.core.io.Disk;
 
 /**
- * A run's checkpoint while a job scores it or computes on from it: the run may let it go, but processes that start later need it, too. Its files get
- * a second name in the run's folder, {@code scoring-JOB/step-…}, which takes no room as long as the first is there.
+ * Keeps a run's checkpoint available while a job scores it or replays from it. The run may delete the checkpoint, but
+ * processes that start later still need it. Its files are therefore hard-linked into {@code scoring-JOB/step-…} in the
+ * run folder, which uses no extra space while the checkpoint exists.
  */
 final class HeldCheckpoint {
     private static final Logger LOG = LoggerFactory.getLogger(HeldCheckpoint.class);
 
     private final JobId job;
     private final Path model;
-    /** Null where the model is no checkpoint of a run. */
+    /** Null if the model is not a run's checkpoint. */
     private final Path folder;
 
     private HeldCheckpoint(JobId job, Path model, Path folder) {
@@ -30,7 +31,7 @@ final class HeldCheckpoint {
         this.folder = folder;
     }
 
-    /** The model of a job, which is held where it is a run's checkpoint; nothing is written yet. */
+    /** Creates a handle without writing anything. Only a model that is a run's checkpoint can be held. */
     static HeldCheckpoint of(Path model, JobId job) {
         Path place = model.getParent();
         boolean checkpoint = place != null
@@ -40,7 +41,7 @@ final class HeldCheckpoint {
         return new HeldCheckpoint(job, model, checkpoint ? place.resolveSibling("scoring-" + job) : null);
     }
 
-    /** Holds it. Where the run's folder cannot be written, the job has to do without. */
+    /** Creates the hard links. If that fails, it logs a warning and the job continues without them. */
     void hold() {
         if (folder == null || Files.exists(copy()) || !Files.isDirectory(model)) {
             return;
@@ -66,12 +67,12 @@ final class HeldCheckpoint {
         return folder.resolve(model.getFileName());
     }
 
-    /** Where it is now. */
+    /** The checkpoint's path, or the linked copy's path if the run has deleted it. */
     Path place() {
         return folder == null || Files.exists(model) || !Files.exists(copy()) ? model : copy();
     }
 
-    /** Folder of what the job holds; empty where it holds nothing. */
+    /** The folder of the job's held checkpoints, or empty if it holds none. */
     Optional<Path> folder() throws IOException {
         if (folder == null || !Files.isDirectory(folder)) {
             return Optional.empty();

@@ -8,7 +8,7 @@ import org.steelworks.checkpoint.format.CheckpointFacts;
 import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.core.id.JobId;
 
-/** Several checkpoints of a run while a job needs them, see {@link HeldCheckpoint}. */
+/** Keeps several checkpoints of a run available while a job needs them. See {@link HeldCheckpoint}. */
 final class HeldCheckpoints {
     private final HeldCheckpoint any;
     private final Path place;
@@ -19,9 +19,9 @@ final class HeldCheckpoints {
     }
 
     /**
-     * Holds those of earlier steps.
+     * Holds all complete checkpoints before the given step.
      *
-     * @param checkpoints their folder, which may not be there
+     * @param checkpoints the checkpoint folder, which need not exist
      */
     static HeldCheckpoints hold(Path checkpoints, long before, JobId job) throws IOException {
         HeldCheckpoint any = HeldCheckpoint.of(checkpoints.resolve(CheckpointFacts.folder(0)), job);
@@ -36,7 +36,9 @@ final class HeldCheckpoints {
         return new HeldCheckpoints(any, any.folder().orElse(checkpoints));
     }
 
-    /** Folder with them: the run's own where there can be no other; null before there is a checkpoint. */
+    /**
+     * The folder of held checkpoints, or the run's own folder if none could be held. Null if that does not exist yet.
+     */
     Path place() {
         return Files.isDirectory(place) ? place : null;
     }

@@ -80,7 +80,7 @@ final class PreparedJob extends AbstractBehavior<PreparedJob.Message> {
             request.replyTo().tell(new RunUpdate.Failed(0, Futures.message(Futures.cause(prepared.failure()))));
         } else {
             job = getContext().spawn(prepared.job(), "job", DispatcherSelector.blocking());
-            // without a handler for its end, this actor fails too, so the scheduler sees a crash of the job
+            // Terminated is deliberately unhandled: this actor then fails too, so the scheduler sees the job crash
             getContext().watch(job);
             if (end != null) {
                 job.tell(end);

@@ -19,15 +19,15 @@ import org.steelworks.ops.jobs.eval.EvalProtocol.Order;
 import org.steelworks.ops.jobs.eval.EvalProtocol.Report;
 
 /**
- * The processes of one job, and the nodes that can have them. One after another is started on each node, so that they
- * spread over all; a node that refused is asked again after a while. Not thread-safe.
+ * Tracks one job's processes and the nodes that can host them. Each node starts one process at a time, so that
+ * processes spread over all nodes. A node that refuses is retried after a backoff. Not thread-safe.
  */
 final class ProcessPool {
     private static final long REPEAT_NS = Duration.ofSeconds(5).toNanos();
     private static final long BUSY_NS = Duration.ofSeconds(5).toNanos();
     private static final long UNFIT_NS = Duration.ofSeconds(20).toNanos();
 
-    /** A process, by a name that no other ever had. */
+    /** A process on a host. Its name is never reused. */
     static final class One {
         private final String name;
         private final ActorRef<Order> host;
@@ -46,17 +46,17 @@ final class ProcessPool {
             return name;
         }
 
-        /** Hears what is told of it; the process ends with this actor. */
+        /** The actor that receives this process's reports. Stopping the actor kills the process. */
         ActorRef<Report> ear() {
             return ear;
         }
 
-        /** Whether it has what it needs. */
+        /** Whether the process has finished loading. */
         boolean ready() {
             return ready;
         }
 
-        /** The address of its node, for people. */
+        /** The address of its node, for display. */
         String node() {
             Address address = host.path().address();
             return address.hasGlobalScope() ? address.hostPort().replaceFirst("^.*@", "") : "this node";
@@ -75,10 +75,10 @@ final class ProcessPool {
     private int started;
 
     /**
-     * @param names what names of processes begin with
-     * @param recipe of the job, as it is now
-     * @param most processes at a time
-     * @param ears makes an actor that hears of one process
+     * @param names the prefix of process names
+     * @param recipe supplies the job's current recipe
+     * @param most the maximum number of concurrent processes
+     * @param ears spawns an actor that receives one process's reports
      * @param confined see {@link Order#confined}
      */
     ProcessPool(String names, Supplier<String> recipe, int most, Supplier<ActorRef<Report>> ears, boolean confined) {
@@ -89,7 +89,7 @@ final class ProcessPool {
         this.ears = ears;
     }
 
-    /** Nodes that can be reached now. */
+    /** Updates the set of reachable hosts. */
     void hosts(Set<ActorRef<Order>> reachable) {
         hosts = reachable;
         refusals.keySet().retainAll(reachable);
@@ -101,7 +101,7 @@ final class ProcessPool {
         return crew.values().stream().filter(one -> one.host.equals(host)).toList();
     }
 
-    /** The process, or null where it is none any more. */
+    /** Returns the named process, or null if it was removed. */
     One find(String name) {
         return crew.get(name);
     }
@@ -115,13 +115,13 @@ final class ProcessPool {
         refusals.remove(one.host);
     }
 
-    /** Has a process answer a slice. */
+    /** Assigns a slice to a process. */
     void order(One one, SampleTracker.Slice slice) {
         one.toldNs = System.nanoTime();
         one.host.tell(new Order(one.name, "", slice.task(), slice.from(), slice.to(), one.ear, confined));
     }
 
-    /** Tells processes again what they are to do, now and then: it, or their answers, may have been lost. */
+    /** Periodically resends each process's order, because the order or its answers may have been lost. */
     void repeat(long nowNs, Function<One, Optional<SampleTracker.Slice>> owed) {
         for (One one : crew.values()) {
             if (nowNs - one.toldNs >= REPEAT_NS) {
@@ -140,16 +140,16 @@ final class ProcessPool {
         one.host.tell(new Order(one.name, one.recipe, "", 0, 0, one.ear, confined));
     }
 
-    /** Whether the recipe is another one since the process was started: what it names has moved. */
+    /** Whether the recipe has changed since the process started, because a path in it has moved. */
     boolean outdated(One one) {
         return !one.recipe.equals(recipe.get());
     }
 
     /**
-     * Starts more processes where there is room and work.
+     * Starts more processes while there is capacity and work.
      *
-     * @param slices that wait for one
-     * @return their nodes
+     * @param slices the number of unassigned slices
+     * @return the hosts of the new processes
      */
     List<ActorRef<Order>> grow(long nowNs, int slices) {
         List<ActorRef<Order>> grown = new ArrayList<>();
@@ -172,33 +172,33 @@ final class ProcessPool {
         crew.remove(one.name);
     }
 
-    /** The node has no room for it. */
+    /** Removes a process whose node has no free slot, and backs off from that node. */
     void busy(One one) {
         drop(one);
         closedUntilNs.put(one.host, System.nanoTime() + BUSY_NS);
     }
 
-    /** The node cannot have it; whether that is news. */
+    /** Removes a process that its node cannot run, and backs off. Returns whether the reason is new for that node. */
     boolean refused(One one, String reason) {
         drop(one);
         closedUntilNs.put(one.host, System.nanoTime() + UNFIT_NS);
         return !reason.equals(refusals.put(one.host, reason));
     }
 
-    /** Why nodes cannot have a process, one sentence for each. */
+    /** The reason of each node that refused a process. */
     Collection<String> refusals() {
         return List.copyOf(refusals.values());
     }
 
-    /** Whether no node there is can have a process, for another reason than want of room. */
+    /** Whether every reachable node has refused for a reason other than being busy. */
     boolean allRefuse() {
         return crew.isEmpty() && refusals.keySet().containsAll(hosts);
     }
 
     /**
-     * Why nobody answers, a sentence; empty where somebody does or will.
+     * Returns the reason why the job waits, or {@code Reason.NONE} if it has a process.
      *
-     * @param full the sentence where there are nodes
+     * @param full the reason to return if nodes exist but none runs a process
      */
     Reason obstacle(Reason full) {
         if (!crew.isEmpty()) {

@@ -38,18 +38,20 @@ import org.steelworks.ops.run.files.RunLog;
 import org.steelworks.ops.run.files.RunNews;
 
 /**
- * A job whose work is done by processes on the cluster's machines, an {@link ProcessPool}: it has them started, hears of them, and
- * makes good what is lost with one. What the work is, and who gets which of it, is the subclass's affair. Blocks on the disk:
- * spawn on the blocking dispatcher.
+ * Base class of jobs that run their work in a {@link ProcessPool} across the cluster. It starts the processes, receives
+ * their reports and handles their loss. Subclasses define and assign the work. Blocks on disk I/O, so spawn it on the
+ * blocking dispatcher.
  */
 abstract class ProcessPoolJob extends AbstractBehavior<ProcessPoolJob.Message> {
-    /** Processes that may end in a row without an answer, before the work is taken to be what ends them. */
+    /**
+     * The job fails if more processes than this exit in a row without an answer, since the work is then the likely
+     * cause.
+     */
     static final int MOST_LOST = 8;
 
     private static final Duration LOOK = Duration.ofMillis(500);
     private static final long LOG_NS = Duration.ofSeconds(5).toNanos();
 
-    /** What such a job hears. */
     interface Message {}
 
     private record Asked(RunCommand command) implements Message {}
@@ -62,7 +64,7 @@ abstract class ProcessPoolJob extends AbstractBehavior<ProcessPoolJob.Message> {
 
     private record Look() implements Message {}
 
-    /** What every such job begins with. */
+    /** The constructor arguments that all subclasses share. */
     record Beginning(
             ActorContext<Message> context,
             TimerScheduler<Message> timers,
@@ -71,12 +73,12 @@ abstract class ProcessPoolJob extends AbstractBehavior<ProcessPoolJob.Message> {
             Consumer<RunNews> watcher,
             Clock clock) {}
 
-    /** Makes the job, or says why there can be none. */
+    /** Creates the job, or throws if it cannot start. */
     interface Maker {
         ProcessPoolJob make(Beginning beginning) throws IOException;
     }
 
-    /** What may fail for the disk's sake. */
+    /** An action that does file I/O. */
     interface Work {
         void run() throws IOException;
     }
@@ -98,7 +100,7 @@ abstract class ProcessPoolJob extends AbstractBehavior<ProcessPoolJob.Message> {
     private long loggedNs = System.nanoTime();
     private boolean ended;
 
-    /** Takes the job's folder and makes the job; where that fails, the scheduler hears why. */
+    /** Locks the job's folder and creates the job. Reports a failure to the scheduler. */
     static Behavior<RunCommand> launch(RunRequest request, Consumer<RunNews> watcher, Clock clock, Maker maker) {
         Behavior<Message> behavior = Behaviors.setup(context -> Behaviors.withTimers(timers -> {
             CleaningEvents events = null;
@@ -118,7 +120,7 @@ abstract class ProcessPoolJob extends AbstractBehavior<ProcessPoolJob.Message> {
                 RunCommand.class, behavior, commands -> commands.match(RunCommand.class, Asked::new));
     }
 
-    /** @param who what one of the processes is called in the names of events */
+    /** @param who the prefix of process event types, such as {@code evaluator} */
     ProcessPoolJob(Beginning beginning, String who) {
         super(beginning.context());
         ActorContext<Message> context = beginning.context();
@@ -134,7 +136,7 @@ abstract class ProcessPoolJob extends AbstractBehavior<ProcessPoolJob.Message> {
         beginning.timers().startTimerWithFixedDelay(new Look(), LOOK);
     }
 
-    /** Listens for nodes that can have processes. */
+    /** Subscribes to the list of nodes that can host processes. */
     final void findHosts() {
         getContext()
                 .getSystem()
@@ -147,35 +149,34 @@ abstract class ProcessPoolJob extends AbstractBehavior<ProcessPoolJob.Message> {
                                         listing -> new Hosts(listing.getServiceInstances(EvalProtocol.KEY)))));
     }
 
-    // ---- what the work is
+    // ---- subclass hooks
 
-    /** The process has what it needs, and says so in {@code about}. */
+    /** Called when a process has finished loading. {@code about} is the metadata that it reported. */
     abstract void onReady(One one, String about) throws IOException;
 
     abstract void onAnswered(One one, Answered answer) throws IOException;
 
-    /** Gives the process more to do, where it has nothing. */
+    /** Assigns work to the process if it is idle. */
     abstract void order(One one);
 
-    /** What the process still owes. */
+    /** The unfinished part of the process's slice. */
     abstract Optional<SampleTracker.Slice> owed(One one);
 
-    /** Pieces of work that nobody has. */
+    /** The number of unassigned slices. */
     abstract int open();
 
-    /** Others have to do what the process owed. */
+    /** Requeues the unfinished work of a lost process. */
     abstract void lost(One one);
 
-    /** No node can do what is left, for this reason. */
+    /** Called when no node can do the remaining work. */
     abstract void impossible(String reason);
 
-    /** Units that are done. */
+    /** The number of finished units. */
     abstract long done();
 
-    /** Tells how far the work is. */
     abstract void tell();
 
-    /** What the job waits for where there are nodes, but none has a process, a sentence. */
+    /** The waiting reason to report if nodes exist but none runs a process. */
     abstract Reason full();
 
     /** How many processes may run at a time. */
@@ -183,23 +184,23 @@ abstract class ProcessPoolJob extends AbstractBehavior<ProcessPoolJob.Message> {
         return request.recipe().spec().cluster().maxWorkers();
     }
 
-    /** Called now and then while there is no crew. */
+    /** Called periodically while there is no pool. */
     void idle() {}
 
-    /** Whether processes are wanted no more although there is a crew. */
+    /** Whether the job is finishing and no longer needs its pool. */
     boolean closing() {
         return false;
     }
 
-    /** The job ends with this result. */
+    /** Called with the result when the job ends. */
     void onEnd(RunUpdate result, boolean goesOn) {}
 
-    /** Gives up what is held. */
+    /** Releases resources when the actor stops. */
     void close() throws IOException {}
 
     // ---- processes
 
-    /** Begins work of this recipe with new processes. */
+    /** Creates a new process pool for the recipe. */
     final void hire(Supplier<String> recipe) {
         lost = 0;
         crews++;
@@ -214,7 +215,7 @@ abstract class ProcessPoolJob extends AbstractBehavior<ProcessPoolJob.Message> {
         }
     }
 
-    /** There is nothing to do at present. */
+    /** Discards the pool while there is no work. */
     final void rest() {
         crew = null;
     }
@@ -229,12 +230,12 @@ abstract class ProcessPoolJob extends AbstractBehavior<ProcessPoolJob.Message> {
         crew.order(one, slice);
     }
 
-    /** Something came of the work. */
+    /** Resets the count of consecutively lost processes. */
     final void progressed() {
         lost = 0;
     }
 
-    /** Counts an end without an answer; whether there were too many. */
+    /** Counts a process that exited without an answer, and returns whether the limit is exceeded. */
     final boolean tooManyLost() {
         return ++lost > MOST_LOST;
     }
@@ -255,7 +256,7 @@ abstract class ProcessPoolJob extends AbstractBehavior<ProcessPoolJob.Message> {
         }
     }
 
-    /** Why nodes cannot have a process, one sentence for each. */
+    /** The reason of each node that refused a process. */
     final Collection<String> refusals() {
         return crew.refusals();
     }
@@ -269,7 +270,7 @@ abstract class ProcessPoolJob extends AbstractBehavior<ProcessPoolJob.Message> {
 
     // ---- messages
 
-    /** Further messages are added to these. */
+    /** The message handlers, which subclasses may extend. */
     ReceiveBuilder<Message> messages() {
         return newReceiveBuilder()
                 .onMessage(Asked.class, this::onAsked)
@@ -365,7 +366,7 @@ abstract class ProcessPoolJob extends AbstractBehavior<ProcessPoolJob.Message> {
         return this;
     }
 
-    // ---- what others hear
+    // ---- reporting
 
     final void await(Reason obstacle) {
         if (!obstacle.equals(waiting)) {
@@ -374,7 +375,7 @@ abstract class ProcessPoolJob extends AbstractBehavior<ProcessPoolJob.Message> {
         }
     }
 
-    /** Tells the scheduler how far the job is, and the log now and then. */
+    /** Reports progress to the scheduler, and at intervals to the log. */
     final void tell(long done, long total, String sentence) {
         if (done != told) {
             told = done;
@@ -394,7 +395,7 @@ abstract class ProcessPoolJob extends AbstractBehavior<ProcessPoolJob.Message> {
         news.accept(new RunNews.Told(new RunId(request.job().value()), clock.instant(), type, node, sentence));
     }
 
-    // ---- the end
+    // ---- shutdown
 
     final void guarded(Work work) {
         try {
@@ -424,7 +425,7 @@ abstract class ProcessPoolJob extends AbstractBehavior<ProcessPoolJob.Message> {
         end(result, false);
     }
 
-    /** @param goesOn whether another node goes on with the job at once */
+    /** @param goesOn whether another node resumes the job immediately */
     private void end(RunUpdate result, boolean goesOn) {
         ended = true;
         dismiss();

@@ -36,8 +36,9 @@ import org.steelworks.ops.run.finetune.ScoreFile;
 import org.steelworks.ops.transfer.copy.RunFilesHost;
 
 /**
- * Has processes on the GPU nodes score the pairs of a DPO run. Each pair has a pass of its own, and all processes have the same weights
- * and fingerprint. So the scores do not depend on which process computes them.
+ * Scores the pairs of a DPO run with the reference model, in processes on the GPU nodes. Each pair gets its own forward
+ * pass, and all processes have the same weights and fingerprint. The scores therefore do not depend on which process
+ * computes them.
  */
 public final class ReferenceJob extends ProcessPoolJob {
     private static final String TASK = "pairs";
@@ -46,7 +47,7 @@ public final class ReferenceJob extends ProcessPoolJob {
     private final CompletableFuture<ReferencePass.Scored> result;
     private final int pairBytes;
     private final ScoreFile scores;
-    /** The present order of each process, with its tokens. */
+    /** The Base64-encoded tokens of each process's current order. */
     private final Map<String, String> tokens = new HashMap<>();
 
     // null until the first process is ready
@@ -207,7 +208,10 @@ public final class ReferenceJob extends ProcessPoolJob {
         }
     }
 
-    /** Once a node has loaded the model, the pass waits for it, as a run waits for its workers. */
+    /**
+     * Fails only if no node has loaded the model yet. Afterwards the pass waits for a usable node, as a run waits for
+     * workers.
+     */
     @Override
     void impossible(String reason) {
         if (tracker == null) {

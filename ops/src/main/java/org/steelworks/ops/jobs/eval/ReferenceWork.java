@@ -13,11 +13,12 @@ import java.util.function.Consumer;
 import org.steelworks.ops.run.finetune.ReferenceScorer;
 
 /**
- * What an {@link EvalMain} does for DPO's reference pass. It takes the place of the recipe in an order, because the node may have none
- * of the recipe's files. The task of each later order has the tokens of the pairs before the order's end, in Base64.
+ * The work of an {@link EvalMain} in DPO's reference pass. It replaces the recipe in an order, because the node may not
+ * have the recipe's files. In later orders, the task field holds the Base64-encoded tokens of the pairs, ending with
+ * the order's last pair.
  *
- * @param source the name under which the control node offers the model's files
- * @param model their folder
+ * @param source the name under which the control node serves the model's files
+ * @param model the model folder
  */
 record ReferenceWork(String source, String model, ReferenceScorer.Settings settings, int pairBytes) {
     private static final String PREFIX = "reference ";
@@ -42,7 +43,7 @@ record ReferenceWork(String source, String model, ReferenceScorer.Settings setti
         return Arrays.stream(line.split(" ")).mapToDouble(Double::parseDouble).toArray();
     }
 
-    /** Loads the model, then answers until it is interrupted. */
+    /** Loads the model, then serves requests until interrupted. */
     void answer(VerifyWork.Asks asks, Consumer<String> answers) throws IOException, InterruptedException {
         try (ReferenceScorer scorer = new ReferenceScorer(settings, Path.of(model))) {
             answers.accept(EvalMain.ABOUT + scorer.identity());

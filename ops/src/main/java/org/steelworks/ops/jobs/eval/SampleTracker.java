@@ -7,17 +7,23 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.BiPredicate;
 
-/** Which samples are done, and which process has which of the others. Slices are few samples, so that all end together. */
+/**
+ * Tracks finished samples, and assigns the rest to processes. Slices are small, so that all processes finish at about
+ * the same time.
+ */
 final class SampleTracker {
     private static final long SLICE = 4;
 
-    /** A slice of generated answers has up to this many batches, so that new questions fill the rows of short answers. */
+    /**
+     * The maximum number of batches in a generation slice. With several, new questions can reuse the rows of short
+     * answers.
+     */
     private static final long BATCHES = 2;
 
-    /** A small evaluation gives up full batches to occupy up to this many processes. */
+    /** A small evaluation uses partial batches to keep up to this many processes busy. */
     private static final int SHARES = 4;
 
-    /** Samples of a task that are still to be answered, one after another. */
+    /** A range [from, to) of a task's unanswered samples. */
     record Slice(String task, long from, long to) {}
 
     private final Deque<Slice> waiting = new ArrayDeque<>();
@@ -26,10 +32,10 @@ final class SampleTracker {
     private long done;
 
     /**
-     * @param samples of each task
+     * @param samples the sample count of each task
      * @param batches the batch size of each task that has one
-     * @param workers the most processes that the job may have
-     * @param had whether a sample was answered before
+     * @param workers the job's maximum number of processes
+     * @param had tests whether a sample is already answered
      */
     SampleTracker(Map<String, Long> samples, Map<String, Integer> batches, int workers, BiPredicate<String, Long> had) {
         total = samples.values().stream().mapToLong(Long::longValue).sum();
@@ -49,7 +55,7 @@ final class SampleTracker {
         });
     }
 
-    /** Gives the next slice to a process; empty where it has one, or none waits. */
+    /** Assigns the next slice to a process. Returns empty if the process is busy or no slice is left. */
     Optional<Slice> deal(String process) {
         if (working.containsKey(process) || waiting.isEmpty()) {
             return Optional.empty();
@@ -58,12 +64,12 @@ final class SampleTracker {
         return owed(process);
     }
 
-    /** What a process has not answered yet of its slice. */
+    /** The unanswered part of a process's slice. */
     Optional<Slice> owed(String process) {
         return Optional.ofNullable(working.get(process));
     }
 
-    /** Takes an answer in; the task where it is the next one that the process owes, else empty: it was lost or is known. */
+    /** Records an answer and returns its task. Ignores a duplicate or out-of-order answer, and returns empty. */
     Optional<String> answered(String process, long sample) {
         Slice slice = working.get(process);
         if (slice == null || slice.from() != sample) {
@@ -78,7 +84,7 @@ final class SampleTracker {
         return Optional.of(slice.task());
     }
 
-    /** The process is gone: others answer what it owed. */
+    /** Requeues the unanswered samples of a lost process. */
     void lost(String process) {
         Slice slice = working.remove(process);
         if (slice != null) {
@@ -86,7 +92,7 @@ final class SampleTracker {
         }
     }
 
-    /** Slices that nobody has. */
+    /** The number of unassigned slices. */
     int waiting() {
         return waiting.size();
     }

@@ -21,14 +21,14 @@ import org.steelworks.ops.run.replay.ReplayPlan;
 import org.steelworks.ops.run.replay.VerifiedPart;
 
 /**
- * Files of a verification's job: {@code recipe.resolved.yaml}, {@code verification.yaml} with the last step as it was at the
- * start, {@code verification.json} with the verdicts. The run's checkpoints are held meanwhile.
+ * The files of a verification job: {@code recipe.resolved.yaml}, {@code verification.yaml} (pins the last step) and
+ * {@code verification.json} (the verdicts). The run's checkpoints are held while the job runs.
  */
 public final class VerifyFolder {
     private static final String PINNED = "verification.yaml";
     private static final String VERDICTS = "verification.json";
 
-    /** @param identity of what was verified, see {@link LedgerReplay#identity} */
+    /** @param identity identifies the verified steps; see {@link LedgerReplay#identity} */
     private record Verdicts(String identity, List<VerifiedPart> parts) {}
 
     private final Path dir;
@@ -43,7 +43,7 @@ public final class VerifyFolder {
         this.held = held;
     }
 
-    /** Opens the folder; the first time, the newest step of the ledger becomes the last one where the recipe leaves that open. */
+    /** Opens the folder. If the recipe sets no last step, the first call uses the ledger's newest step. */
     static VerifyFolder open(JobId job, Recipe submitted, Path dir) throws IOException {
         Path pinned = dir.resolve(PINNED);
         VerificationSpec asked = submitted.verification();
@@ -74,7 +74,7 @@ public final class VerifyFolder {
         return RunRecipes.reader().read(text, PINNED, dir, overrides);
     }
 
-    /** Resolved text with the very steps and checkpoints. */
+    /** The resolved recipe text, with the steps and the checkpoint folder pinned. */
     String recipe() {
         return recipe.resolvedYaml();
     }
@@ -83,18 +83,18 @@ public final class VerifyFolder {
         return recipe.verification();
     }
 
-    /** What all who verify must see alike. */
+    /** The identity of the run and its steps, which every verifying process must report too. */
     String identity() {
         return identity;
     }
 
-    /** The steps, cut where they can be verified apart from each other. */
+    /** Splits the steps into parts that can be verified independently. */
     List<ReplayPlan.Part> parts() throws IOException {
         Path checkpoints = spec().checkpoints() == null ? null : Path.of(spec().checkpoints());
         return LedgerReplay.parts(Path.of(spec().run()), checkpoints, spec().from(), spec().to());
     }
 
-    /** What was verified before; nothing where the ledger has changed since. */
+    /** The stored verdicts, or none if the ledger has changed since. */
     List<VerifiedPart> verified() throws IOException {
         Verdicts known = verdicts(dir);
         return known.identity().equals(identity) ? known.parts() : List.of();
@@ -104,7 +104,7 @@ public final class VerifyFolder {
         Disk.replace(dir.resolve(VERDICTS), JSON.writeValueAsString(new Verdicts(identity, parts)));
     }
 
-    /** The run need not keep the checkpoints any more. */
+    /** Releases the held checkpoints. */
     void release() throws IOException {
         held.release();
     }

@@ -25,25 +25,25 @@ import org.steelworks.ops.run.replay.VerifiedPart;
 import org.steelworks.ops.run.replay.VerifyTracker;
 
 /**
- * A job of kind {@code verify}: has processes on the cluster's machines compute parts of a run's steps again and compare them with
- * its ledger. Each part begins with a checkpoint of its own, so a process that is lost costs its part alone. Fails where a step
- * differs. A job that is launched again keeps the parts that are verified.
+ * A job of kind {@code verify}. Processes across the cluster recompute parts of a run and compare each step with the
+ * ledger. The job fails if a step differs. Each part starts from its own checkpoint, so losing a process loses only its
+ * part. A relaunched job keeps the verified parts.
  */
 public final class VerifyJob extends ProcessPoolJob {
-    /** What an order calls its steps. */
+    /** The task name in orders. */
     private static final String STEPS = "steps";
 
     private final VerifyFolder folder;
     private final VerifyTracker book;
-    /** What the bits depend on where a process is, by its name. */
+    /** The fingerprint of each process, by process name. */
     private final Map<String, Fingerprint> machines = new HashMap<>();
-    /** Reasons to leave a node out that are no fault: its machine computes other bits. */
+    /** The refusal reasons that are fingerprint mismatches rather than faults. */
     private final Set<String> otherBits = new HashSet<>();
 
     /**
      * Starts the job.
      *
-     * @param watcher hears what is told of the job
+     * @param watcher receives the job's events
      */
     public static Behavior<RunCommand> launch(RunRequest request, Consumer<RunNews> watcher, Clock clock) {
         PlanVerification task = new PlanVerification(request.job(), request.recipe(), request.dir());
@@ -85,7 +85,7 @@ public final class VerifyJob extends ProcessPoolJob {
         }
     }
 
-    /** Leaves a process out that computes other bits than all that is left. */
+    /** Rejects a process whose fingerprint matches none of the remaining parts, and returns whether it did. */
     private boolean leftOut(One one) {
         Optional<String> why = book.useless(machines.get(one.name()));
         why.ifPresent(reason -> {

@@ -15,16 +15,16 @@ import org.steelworks.ops.run.replay.LedgerReplay;
 import org.steelworks.ops.run.replay.Replay;
 import org.steelworks.ops.run.replay.VerifiedPart;
 
-/** What an {@link EvalMain} does for a verification: it computes parts of a run's steps again, one after another. */
+/** The work of an {@link EvalMain} in a verification: it recomputes parts of a run, one at a time. */
 record VerifyWork(VerificationSpec spec, Consumer<String> answers) {
     private static final long TELL_NS = TimeUnit.MILLISECONDS.toNanos(500);
 
-    /** Waits for the next part. */
+    /** Blocks until the next request arrives. */
     interface Asks {
         Ask next() throws IOException, InterruptedException;
     }
 
-    /** Says what it sees, then answers until it is interrupted. */
+    /** Reports the run's identity and this machine's fingerprint, then serves requests until interrupted. */
     static void answer(VerificationSpec spec, Asks asks, Consumer<String> answers)
             throws IOException, InterruptedException {
         VerifyWork work = new VerifyWork(spec, answers);
@@ -44,7 +44,10 @@ record VerifyWork(VerificationSpec spec, Consumer<String> answers) {
         return spec.checkpoints() == null ? null : Path.of(spec.checkpoints());
     }
 
-    /** The number of an answer is the part's first step while it is in work, and the end of the part with the verdict. */
+    /**
+     * Verifies one part. Progress replies use the part's first step as their sample number, and the verdict uses its
+     * exclusive end.
+     */
     private void verify(Ask part) throws IOException {
         List<String> notes = new ArrayList<>();
         long last = part.to() - 1;

@@ -1,5 +1,5 @@
 /**
- * Jobs whose work processes on the cluster's machines do, while the job's node keeps what came of it: they score a model, or verify
- * the steps of a run.
+ * Jobs that score a model or verify a run's steps. Processes across the cluster do the work, and the job's node stores
+ * the results.
  */
 package org.steelworks.ops.jobs.eval;

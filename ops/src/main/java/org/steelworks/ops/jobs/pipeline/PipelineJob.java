@@ -33,9 +33,9 @@ import org.steelworks.ops.run.files.RunLog;
 import org.steelworks.ops.run.files.RunNews;
 
 /**
- * A job of kind {@code pipeline}: submits each stage as a job of its own when the one before has succeeded, and ends as its last
- * stage does. A stage is found by its folder, so a pipeline that is launched again needs to remember nothing. Writes files:
- * spawn on the blocking dispatcher.
+ * A job of kind {@code pipeline}. Submits each stage as a separate job after the previous one succeeds, and ends with
+ * the outcome of the last stage that ran. Stage jobs are identified by their folders, so a relaunched pipeline needs no
+ * saved state. Writes files, so spawn it on the blocking dispatcher.
  */
 public final class PipelineJob extends AbstractBehavior<PipelineJob.Message> {
     private static final Duration LOOK = Duration.ofMillis(500);
@@ -50,7 +50,7 @@ public final class PipelineJob extends AbstractBehavior<PipelineJob.Message> {
 
     private record Resolved(String recipe, Throwable failure) implements Message {}
 
-    /** @param answer null where none came in time */
+    /** @param answer null after a timeout */
     private record Answered(JobAnswer answer) implements Message {}
 
     private final RunRequest request;
@@ -60,9 +60,9 @@ public final class PipelineJob extends AbstractBehavior<PipelineJob.Message> {
     private final Consumer<RunNews> news;
     private final PipelineStages stages;
     private int stage;
-    /** The job of the present stage, as it was last seen; null before it was found or made. */
+    /** The latest view of the current stage's job; null until it is found or submitted. */
     private JobView job;
-    /** The pipeline's own. */
+    /** The view of the pipeline job itself. */
     private JobView own;
 
     private boolean searched;
@@ -76,7 +76,7 @@ public final class PipelineJob extends AbstractBehavior<PipelineJob.Message> {
     /**
      * Starts the job.
      *
-     * @param watcher hears what is told of the job
+     * @param watcher receives the job's events
      */
     public static Behavior<RunCommand> launch(RunRequest request, Consumer<RunNews> watcher, Clock clock) {
         Behavior<Message> behavior = Behaviors.setup(context -> {
@@ -125,7 +125,7 @@ public final class PipelineJob extends AbstractBehavior<PipelineJob.Message> {
 
     private Behavior<Message> onAsked(Asked asked) {
         if (asked.command() instanceof RunCommand.Suspend && !ended) {
-            // its stage is told the same by the scheduler, and goes on by itself
+            // the scheduler suspends and resumes the stage's job separately
             end(new RunUpdate.Stopped(stage));
         } else if (asked.command() instanceof RunCommand.Stop) {
             stopping = true;
@@ -209,7 +209,7 @@ public final class PipelineJob extends AbstractBehavior<PipelineJob.Message> {
         act();
     }
 
-    /** What passes by itself is waited for. */
+    /** Retries after a transient refusal, and fails after any other. */
     private void onRefused(JobAnswer.Refused refused) {
         switch (refused.cause()) {
             case QUEUE_FULL -> wait("stage " + place() + " cannot be submitted yet: " + refused.reason());
@@ -296,7 +296,7 @@ public final class PipelineJob extends AbstractBehavior<PipelineJob.Message> {
         getContext().getSelf().tell(new Look());
     }
 
-    /** For people: which of how many, and what it does. */
+    /** The stage's display label, such as {@code 2 of 3 (sft)}. */
     private String place() {
         return stage + 1 + " of " + stages.count() + " (" + stages.kind(stage).key() + ")";
     }

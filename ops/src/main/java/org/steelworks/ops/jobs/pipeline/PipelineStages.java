@@ -11,28 +11,29 @@ import org.steelworks.core.recipe.RecipeException;
 import org.steelworks.core.spec.RunKind;
 import org.steelworks.ops.run.files.RunRecipes;
 
-/** The stages of a pipeline, counted from 0: where their files are, and their recipes once the stage before has ended. */
+/**
+ * The folders and recipes of a pipeline's stages, indexed from 0. A stage's recipe can be resolved once the previous
+ * stage has ended.
+ */
 public final class PipelineStages {
     private final List<Recipe> recipes;
     private final Path dir;
 
-    /** @param dir folder of the pipeline, absolute; each stage has one in it */
+    /** @param dir the pipeline's absolute folder, with one subfolder per stage */
     public PipelineStages(Recipe pipeline, Path dir) {
         this.recipes = pipeline.stages();
         this.dir = dir;
     }
 
-    /** How many there are. */
     public int count() {
         return recipes.size();
     }
 
-    /** What a stage does. */
     public RunKind kind(int stage) {
         return recipes.get(stage).spec().kind();
     }
 
-    /** What people call it, such as {@code 2-sft}. */
+    /** A stage's display and folder name, such as {@code 2-sft}. */
     public String name(int stage) {
         return stage + 1 + "-" + kind(stage).key();
     }
@@ -43,10 +44,10 @@ public final class PipelineStages {
     }
 
     /**
-     * The recipe of a stage, with the model of the stage before. Blocks on the disk.
+     * Resolves a stage's recipe with the model of the preceding training stage. Blocks on disk I/O.
      *
-     * @param options above it, as of {@link Overrides}
-     * @throws RecipeException when that model is not there, or the recipe does not fit it
+     * @param options overrides, as in {@link Overrides}
+     * @throws RecipeException if that model is missing or incompatible with the recipe
      */
     public Recipe recipe(int stage, List<String> options) {
         List<String> all = new ArrayList<>();
@@ -66,7 +67,7 @@ public final class PipelineStages {
                         new Overrides(all, Map.of()));
     }
 
-    /** The newest stage before that made a model; -1 for none. */
+    /** The closest earlier stage that trains a model, or -1. */
     private int trainedBefore(int stage) {
         int before = stage - 1;
         while (before >= 0 && !kind(before).trains()) {

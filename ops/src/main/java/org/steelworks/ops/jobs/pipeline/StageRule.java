@@ -3,20 +3,20 @@ package org.steelworks.ops.jobs.pipeline;
 import org.steelworks.core.job.JobState;
 import org.steelworks.core.job.JobView;
 
-/** What a pipeline does next, as its present stage stands. */
+/** Decides a pipeline's next action from the state of its current stage. */
 final class StageRule {
     private StageRule() {}
 
     enum Step {
-        /** There is no such job yet. */
+        /** The stage has no job yet. */
         SUBMIT,
-        /** It had ended before the pipeline was started again. */
+        /** The stage's job ended before the pipeline was restarted. */
         RESUME,
-        /** It waits or runs. */
+        /** The stage's job is queued or active. */
         WATCH,
-        /** The pipeline is to end: its stage ends first. */
+        /** The pipeline is stopping, so its stage must be stopped first. */
         STOP,
-        /** The next stage has its turn. */
+        /** Advance to the next stage. */
         NEXT,
         /** The pipeline stops with its stage. */
         STOPPED,
@@ -25,10 +25,9 @@ final class StageRule {
     }
 
     /**
-     * Decides.
-     *
-     * @param stage job of the present stage, or null
-     * @param followed whether it was alive since the pipeline was started last: how it ended then is how the pipeline ends
+     * @param stage the current stage's job, or null
+     * @param followed whether that job has been active since the pipeline last started; if so, the pipeline stops or
+     *     fails with it
      * @param stopping whether the pipeline was asked to stop
      */
     static Step decide(JobView stage, boolean followed, boolean stopping) {

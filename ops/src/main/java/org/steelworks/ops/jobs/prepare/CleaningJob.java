@@ -37,9 +37,11 @@ import org.steelworks.ops.run.files.RunLog;
 import org.steelworks.ops.run.files.RunNews;
 
 /**
- * A job of kind {@code prepare}: plans it, has the cluster's data nodes do the units, tells the scheduler how far it is and
- * keeps its log. States: planning → cleaning → ended; while somebody else writes to the output folder it plans again every
- * few seconds. What is done lies in the output folder, so a job that is launched again goes on.
+ * A preprocessing job (kind {@code prepare}). Plans the units, runs them on the cluster's data nodes, reports progress
+ * to the scheduler and writes the job's log. States: planning → processing → ended.
+ *
+ * <p>While another process writes to the output folder, the job retries every few seconds. Finished units are stored in
+ * that folder, so a relaunched job resumes.
  */
 public final class CleaningJob extends AbstractBehavior<CleaningJob.Message> {
     private static final Duration LOOK = Duration.ofMillis(500);
@@ -70,22 +72,22 @@ public final class CleaningJob extends AbstractBehavior<CleaningJob.Message> {
     private final CleaningEvents events;
     private final Consumer<RunNews> news;
     private final CleaningPace pace = new CleaningPace();
-    /** The newest progress that nobody has looked at; there are more than anybody wants. */
+    /** The latest unreported progress. Updates are frequent, so only the newest is kept between polls. */
     private final AtomicReference<PrepareProgress> newest = new AtomicReference<>();
 
     private PrepareRun run;
     private boolean stopAsked;
     private long units;
     private Reason heldUp = Reason.NONE;
-    /** What the log has said of waiting, so that a busy cluster does not fill it. */
+    /** The last logged waiting reason, so that a busy cluster does not flood the log. */
     private Reason said = Reason.NONE;
 
     private long loggedNs = System.nanoTime() - LOG_NS;
 
     /**
-     * Starts the job. It writes its log and events, and so blocks.
+     * Starts the job. The actor blocks while it writes its log and events.
      *
-     * @param watcher hears what is told of the job
+     * @param watcher receives the job's events
      */
     public static Behavior<RunCommand> launch(RunRequest request, Consumer<RunNews> watcher, Clock clock) {
         Behavior<Message> behavior = Behaviors.setup(context -> {

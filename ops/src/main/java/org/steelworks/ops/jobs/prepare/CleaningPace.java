@@ -7,12 +7,15 @@ import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.data.clean.flow.PrepareProgress;
 import org.steelworks.ops.run.files.Eta;
 
-/** How fast a cleaning is: measures from the first progress on, so that what an earlier run did is not counted. */
+/**
+ * Estimates a preprocessing job's remaining time. It measures from the first progress report, so work done before a
+ * resume does not count.
+ */
 final class CleaningPace {
     private long firstNs;
     private long firstBytes = -1;
 
-    /** How far it is at a moment of a clock that only goes forward. */
+    /** Returns the progress and the estimate at {@code nowNs} of a monotonic clock. */
     JobView.Cleaning at(PrepareProgress progress, long nowNs) {
         if (firstBytes < 0) {
             firstBytes = progress.bytesDone();
@@ -30,7 +33,7 @@ final class CleaningPace {
                 secondsLeft);
     }
 
-    /** The same for people. */
+    /** Formats the progress for display. */
     static Reason sentence(JobView.Cleaning cleaning) {
         return ReasonCode.PREPARE_PROGRESS.of(
                 String.format(Locale.ROOT, "%.1f", cleaning.bytesDone() / 1e6),

@@ -14,12 +14,12 @@ import org.steelworks.data.clean.recipe.OperatorRegistry;
 import org.steelworks.data.clean.recipe.RecipeText;
 
 /**
- * The operators of a cleaning, by the name that a user gives.
+ * The operators of a preprocessing job, loaded from a bundled recipe or a file.
  *
- * @param operators in order
- * @param text they are made of, so that other processes can make them too
- * @param digest of the recipe's text and of its model files: work done under another one is not reused
- * @param unusedKeys keys of the file that say where data lie and how another program runs, and have no effect here
+ * @param operators the operators, in order
+ * @param text the recipe's source, from which other processes rebuild the operators
+ * @param digest the digest of the recipe's text and model files; work done under another digest is not reused
+ * @param unusedKeys Data-Juicer's keys for data paths and execution, which have no effect here
  */
 public record CleaningRecipe(OperatorRecipe operators, RecipeText text, String digest, List<String> unusedKeys) {
     public CleaningRecipe {
@@ -29,13 +29,13 @@ public record CleaningRecipe(OperatorRecipe operators, RecipeText text, String d
     /**
      * Reads a recipe.
      *
-     * @param nameOrFile a bundled recipe, or a file in Data-Juicer's form
-     * @throws org.steelworks.data.clean.recipe.OperatorRecipeException where it cannot be used as it stands
-     * @throws IOException where the file cannot be read
+     * @param nameOrFile a bundled recipe's name, or a file in Data-Juicer's format
+     * @throws org.steelworks.data.clean.recipe.OperatorRecipeException if the recipe is invalid
+     * @throws IOException if the file cannot be read
      */
     public static CleaningRecipe of(String nameOrFile) throws IOException {
         if (OperatorRecipeReader.bundledNames().contains(nameOrFile)) {
-            // paths in it count from the folder where the command is given
+            // paths in a bundled recipe are relative to the working directory
             RecipeText text = new RecipeText(absolute(Path.of(nameOrFile + ".yaml")), bundledText(nameOrFile));
             OperatorRecipeReader.RecipeFile bundled =
                     new OperatorRecipeReader(OperatorRegistry.standard()).bundledFile(nameOrFile);
@@ -48,7 +48,7 @@ public record CleaningRecipe(OperatorRecipe operators, RecipeText text, String d
     }
 
     /**
-     * The same without the operators of these names.
+     * Returns a copy without the named operators.
      *
      * @throws org.steelworks.data.clean.recipe.OperatorRecipeException if the recipe has no such operator
      */
@@ -63,7 +63,7 @@ public record CleaningRecipe(OperatorRecipe operators, RecipeText text, String d
         return file.toAbsolutePath().normalize().toString();
     }
 
-    /** No operator: documents are converted and nothing else. */
+    /** A recipe without operators, which only converts documents. */
     public static CleaningRecipe none() {
         return new CleaningRecipe(new OperatorRecipe("none", List.of()), new RecipeText("none", ""), "none", List.of());
     }

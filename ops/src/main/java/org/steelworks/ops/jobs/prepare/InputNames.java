@@ -10,14 +10,14 @@ import org.steelworks.data.read.format.RawFormat;
 import org.steelworks.data.read.record.TextField;
 import org.steelworks.data.read.unit.TextFiles;
 
-/** Input sets and their names, made of the paths that a user gives: each becomes the name of a file of documents. */
+/** Builds input sets from the user's paths. Each set's name becomes the name of its output file. */
 public final class InputNames {
     private static final int LONGEST = 80;
     private static final Set<String> TAKEN = Set.of("quarantine", "trace", "report", "events");
 
     private InputNames() {}
 
-    /** One name per path, all different: the last part without endings, where needed with a number behind it. */
+    /** Returns a unique name for each path: its file name without extensions, plus a numeric suffix if needed. */
     public static List<String> of(List<Path> paths) {
         Set<String> used = new HashSet<>();
         List<String> names = new ArrayList<>();

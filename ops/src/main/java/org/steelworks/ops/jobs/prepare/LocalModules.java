@@ -14,9 +14,9 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.stream.Materializer;
 
 /**
- * A class loader that hides the settings of Pekko's modules for clusters from an actor system without one. An actor system reads
- * the {@code reference.conf} of every module on the class path and builds every serializer named there, which is a good part of a
- * short cleaning. Classes are its parent's.
+ * A class loader that hides the configuration of Pekko's cluster modules from a local actor system. An actor system
+ * reads every {@code reference.conf} on the class path and builds every serializer in them, which would be a large part
+ * of a short preprocessing job's time. Classes are loaded by the parent.
  */
 final class LocalModules extends ClassLoader {
     private static final String SETTINGS = "reference.conf";
@@ -30,7 +30,7 @@ final class LocalModules extends ClassLoader {
         this.settings = settings;
     }
 
-    /** The class loader for actors and streams, or {@code parent} itself where it keeps its modules in other places than jars. */
+    /** Returns a loader with only the actor and stream settings, or {@code parent} if those modules are not in jars. */
     static ClassLoader of(ClassLoader parent) {
         List<URL> settings = MODULES.stream().flatMap(LocalModules::settingsOf).toList();
         return settings.size() == MODULES.size() ? new LocalModules(parent, settings) : parent;

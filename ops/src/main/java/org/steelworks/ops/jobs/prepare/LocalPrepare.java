@@ -14,7 +14,7 @@ import org.steelworks.data.clean.flow.PrepareReport;
 import org.steelworks.data.clean.flow.PrepareSpec;
 import org.steelworks.data.clean.flow.ProgressListener;
 
-/** Runs a cleaning in this process, on an actor system of its own. Close it, whatever happened. */
+/** Runs preprocessing in this process, on a private actor system. Always close it. */
 public final class LocalPrepare implements AutoCloseable {
     private static final Duration STOP = Duration.ofSeconds(20);
 
@@ -24,8 +24,8 @@ public final class LocalPrepare implements AutoCloseable {
     private LocalPrepare() {}
 
     /**
-     * Begins to start the actor system, on another thread: meanwhile there is time to read options, recipes and tables, which
-     * takes as long. Until {@link #awaitLoggers} returns nobody else may make a logger.
+     * Starts the actor system in the background, while the caller reads options, recipes and tables, which takes about
+     * as long. No other code may create a logger until {@link #awaitLoggers} returns.
      */
     public static LocalPrepare start() {
         LocalPrepare local = new LocalPrepare();
@@ -36,7 +36,7 @@ public final class LocalPrepare implements AutoCloseable {
     }
 
     private void startSystem() {
-        // in one thread, before those of the system come to it at once and it complains
+        // initialize SLF4J on one thread first, because it warns if the system's threads do so concurrently
         loggers.completeAsync(
                 () -> {
                     LoggerFactory.getILoggerFactory();
@@ -46,7 +46,7 @@ public final class LocalPrepare implements AutoCloseable {
         system.completeAsync(LocalPrepare::newSystem, Runnable::run);
     }
 
-    /** Waits until loggers can be made. */
+    /** Waits until logging is initialized. */
     public LocalPrepare awaitLoggers() {
         loggers.join();
         return this;
@@ -66,9 +66,10 @@ public final class LocalPrepare implements AutoCloseable {
     }
 
     /**
-     * Cleans, to the end. When the process is told to end, the units in work are dropped and those that are done are kept.
+     * Runs the job to completion. If the process is terminated, unfinished units are dropped and finished ones are
+     * kept.
      *
-     * @throws PrepareFailure where inputs or the output folder cannot be used, or cleaning was stopped
+     * @throws PrepareFailure if an input or the output folder is unusable, or the job was stopped
      */
     public PrepareReport run(PrepareSpec spec, ProgressListener listener) {
         try {

@@ -27,7 +27,7 @@ import org.steelworks.ops.remote.s3.S3Input;
  */
 record PlanTask(org.steelworks.core.spec.PrepareSpec wanted, Path dir, long maxUnits)
         implements ChildTask<PlanTask.Result> {
-    /** Jobs that wait in a journal, or are half done, mean paragraphs. */
+    /** The default is one document per paragraph, because queued and partly finished jobs rely on it. */
     private static final TextFiles PARAGRAPHS = new TextFiles(TextFiles.Document.PARAGRAPH, null);
 
     private static final int REPORT_EVERY = 1000;

@@ -4,14 +4,14 @@ import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import java.util.Map;
 
-/** Settings of the actor system that cleans in a command's own process: no remoting, no cluster. */
+/** Settings of the actor system for in-process preprocessing, without remoting or clustering. */
 final class PrepareSystemSettings {
-    /** The coordinator, its units and their streams, of which there are two at a time; operators have threads of their own. */
+    /** Threads for the coordinator, two concurrent units and their streams. Operators have their own threads. */
     private static final int BLOCKING_THREADS = 8;
 
     private PrepareSystemSettings() {}
 
-    /** @param modules whose settings count */
+    /** @param modules the class loader from which settings are loaded */
     static Config config(ClassLoader modules) {
         return ConfigFactory.parseMap(Map.of(
                         "pekko.actor.provider", "local",

@@ -10,8 +10,8 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * WanJuan's files by language. They lie in {@code LANGUAGE/CATEGORY/FILE}, where the language is CN or EN, or have been unpacked
- * as {@code LANGUAGE_CATEGORY_FILE} the way the original names them. A language becomes a set of documents.
+ * Groups WanJuan's files into one input set per language (CN or EN). The files are either at
+ * {@code LANGUAGE/CATEGORY/FILE}, or unpacked as {@code LANGUAGE_CATEGORY_FILE}, as Steel-LLM names them.
  */
 public final class WanjuanLanguages {
     private static final Map<String, String> SETS = Map.of("CN", "_zh", "EN", "_en");
@@ -19,9 +19,9 @@ public final class WanjuanLanguages {
     private WanjuanLanguages() {}
 
     /**
-     * Sets with the files or folders that belong to them; files of no language stay together under {@code name}.
+     * Returns the files or folders of each set. Files without a language stay together under {@code name}.
      *
-     * @throws IOException when a folder cannot be read
+     * @throws IOException if a folder cannot be read
      */
     public static Map<String, List<Path>> of(String name, List<Path> roots) throws IOException {
         Map<String, List<Path>> sets = new TreeMap<>();
@@ -49,7 +49,10 @@ public final class WanjuanLanguages {
         }
     }
 
-    /** The folder of the language, so that reports name a file with its category; the file itself where there is none. */
+    /**
+     * Returns the language folder, so that reports show each file with its category, or the file itself if there is
+     * none.
+     */
     private static Path place(Path file) {
         Path folder = languageFolder(file);
         return folder == null ? file : folder;

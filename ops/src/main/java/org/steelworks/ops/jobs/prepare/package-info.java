@@ -1,2 +1,2 @@
-/** Cleaning and conversion in the process of a command. */
+/** Preprocessing and conversion, as a cluster job or in a command's own process. */
 package org.steelworks.ops.jobs.prepare;

@@ -18,8 +18,8 @@ import org.steelworks.ops.platform.health.ActorHealth;
 import org.steelworks.ops.run.replay.ReplayStage;
 
 /**
- * Stands in for the coordinator of a fork whose workers first replay steps of the parent. It starts one coordinator for each
- * stage, and then the run's own, and passes commands on to the present one.
+ * A proxy for the coordinator of a fork whose workers first replay steps of the parent. It starts one coordinator per
+ * replay stage and then the run's main coordinator, and forwards commands to the current one.
  */
 final class ForkReplay extends AbstractBehavior<Object> {
     /** Makes the coordinator of a stage. */
@@ -40,8 +40,8 @@ final class ForkReplay extends AbstractBehavior<Object> {
     private Reason trouble = Reason.NONE;
 
     /**
-     * @param own the coordinator of the run's own steps
-     * @param steps of the whole run
+     * @param own the coordinator for the steps after the replay
+     * @param steps the run's total number of steps
      */
     static Behavior<RunCoordinator.Command> before(
             Behavior<RunCoordinator.Command> own,

@@ -12,7 +12,7 @@ import org.steelworks.data.feed.RunFeeder;
 import org.steelworks.data.feed.ShardSupervisor;
 import org.steelworks.ops.run.data.RunDataState;
 
-/** The feed of a run as its coordinator sees it, whichever node it is on. Any thread. */
+/** The coordinator's handle on a run's feed, which may move between nodes. Thread-safe. */
 final class MovingFeed implements RunFeed {
     private final ActorRef<RunFeeder.Command> feeder;
     private volatile RunFeeder.Source source;
@@ -25,12 +25,12 @@ final class MovingFeed implements RunFeed {
         this.source = source;
     }
 
-    /** Before anybody asks: whose ledger is fed. */
+    /** Sets the state whose ledger is served. Must be called before the feed is used. */
     void book(RunDataState of) {
         book = of;
     }
 
-    /** Another node feeds the run from the next generation on. */
+    /** Switches to another node, starting with the next generation. */
     void moved(RunFeeder.Source now) {
         source = now;
     }
@@ -39,7 +39,7 @@ final class MovingFeed implements RunFeed {
         return source;
     }
 
-    /** Nobody feeds it any more, and why. */
+    /** Reports that no node feeds the run any more. */
     void failed(String reason) {
         failure = reason;
         Consumer<String> told = failed;

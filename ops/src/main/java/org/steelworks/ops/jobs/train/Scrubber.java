@@ -10,7 +10,10 @@ import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.steelworks.ops.run.files.CheckpointScrub;
 
-/** Has a run's checkpoints read from time to time while it trains. Blocks on the disk: spawn on the blocking dispatcher. */
+/**
+ * Periodically verifies a run's checkpoints during training. Blocks on disk I/O, so spawn it on the blocking
+ * dispatcher.
+ */
 final class Scrubber {
     enum Command {
         LOOK
@@ -21,8 +24,8 @@ final class Scrubber {
     /**
      * Creates the behaviour.
      *
-     * @param every between two checkpoints; zero: never
-     * @param found hears what is damaged
+     * @param every the interval between checks, each of which reads one checkpoint; zero disables them
+     * @param found receives each fault
      */
     static Behavior<Command> create(Path checkpoints, Duration every, Consumer<CheckpointScrub.Fault> found) {
         if (every.isZero()) {

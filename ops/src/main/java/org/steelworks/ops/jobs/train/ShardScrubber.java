@@ -13,15 +13,18 @@ import org.steelworks.data.feed.RunFeeder;
 import org.steelworks.ops.run.files.RunFiles;
 import org.steelworks.ops.run.files.ShardTrust;
 
-/** Has a run's shards hashed again while it trains, slowly and one at a time, and rests between two passes. */
+/** Re-hashes a run's shards during training, one at a time and at a limited rate, and pauses between passes. */
 final class ShardScrubber extends AbstractBehavior<ShardScrubber.Command> {
-    /** A rest is this many times as long as a pass, within the limits below, so that a small run does not notice the check. */
+    /**
+     * A pause lasts this many times as long as a pass, within the limits below, so that the check does not slow a small
+     * run.
+     */
     private static final long REST_FACTOR = 10;
 
     private static final long LEAST_REST_S = 5;
     private static final long MOST_REST_S = 3600;
 
-    /** The check must get on even if the run restarts often. */
+    /** The first pause is short, so that the check makes progress even if the run restarts often. */
     private static final long MOST_FIRST_REST_S = 60;
 
     sealed interface Command {}
@@ -45,8 +48,8 @@ final class ShardScrubber extends AbstractBehavior<ShardScrubber.Command> {
     private ShardTrust.Turn turn;
 
     /**
-     * @param bytes about the size of all shards
-     * @param bytesPerSecond 0 for no check
+     * @param bytes the approximate total size of the shards
+     * @param bytesPerSecond the read rate; 0 disables the check
      */
     static Behavior<Command> create(
             RunFiles files, ActorRef<RunFeeder.Command> feeder, long bytes, long bytesPerSecond) {

@@ -69,9 +69,11 @@ import org.steelworks.ops.run.replay.ReplayStage;
 import org.steelworks.ops.transfer.copy.RunFilesHost;
 
 /**
- * Starts a training run: has a node open its data, then starts its coordinator, which it owns, and tells it when another
- * node feeds the run. States: looking into the folder → having data opened → making the book of them → running. Commands
- * that come before wait; so do changes of the data while another one is under way.
+ * Starts a training run and owns its coordinator. It asks a node to open the run's data, starts the coordinator, and
+ * notifies it when the feed moves to another node.
+ *
+ * <p>States: preparing the folder → opening the shards → building the data state → running. Commands are stashed until
+ * the coordinator exists. Data changes are also stashed while another is in progress.
  */
 public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Message> {
     private static final int STASHED = 64;
@@ -89,15 +91,15 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
 
     private record ShardsFit(Addition addition, Throwable failure) implements Message {}
 
-    /** A change of the data is kept, or why not; the feeder has to know of {@code then}, where it is not null. */
+    /** The result of storing a data change. {@code then} is a message for the feeder, or null. */
     private record Changed(JobAnswer kept, RunFeeder.Keep then, Throwable failure) implements Message {}
 
     /**
-     * What a run needs of its node.
+     * The node's services that a run uses.
      *
-     * @param folderWait how long a run's folder may still be another coordinator's
-     * @param copies what others have of the files in a run's folder
-     * @param catchUp fetches these files where others have newer ones; blocks
+     * @param folderWait how long to wait for another coordinator to release the run folder
+     * @param copies returns the replication state of a run folder
+     * @param catchUp fetches a run folder from nodes with a newer copy; blocks
      */
     public record Surroundings(
             RunFeeder.OwnNode feeds,
@@ -120,7 +122,7 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
     private ActorRef<RunFeeder.Command> feeder;
     /** DPO's reference pass on the GPU nodes, or null. */
     private ActorRef<RunUpdate> reference;
-    /** The recipe's run, with its rows where it is one that fine-tunes. */
+    /** The prepared run spec. For fine-tuning, it points to the tokenized rows. */
     private RunSpec.Training spec;
 
     private Arithmetic firstArithmetic;
@@ -128,22 +130,25 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
     private MovingFeed feed;
     private RunDataState book;
     private RunFiles files;
-    /** The change of the data under way, or null. */
+    /** The data change in progress, or null. */
     private RunCommand.ChangeData changing;
-    /** What of it is being opened, where it is an addition; else null. */
+    /** The shards being opened if that change is an addition, otherwise null. */
     private ShardRequest.Added adding;
-    /** What a fine-tuning run was just made of, to be told once. */
+    /** A summary of newly tokenized examples, which is logged once. */
     private String examples = "";
     /** Why the run cannot begin, or null. */
     private Throwable failure;
     /** Whether no node can feed the run at present. */
     private boolean feedMissing;
-    /** Whether it is to end before it has begun. */
+    /** Whether a stop or suspension was requested before the run started. */
     private boolean endAsked;
 
     private boolean ended;
 
-    /** @param restored judges a run that comes from the job's mirror; it gives null if the job may use any file */
+    /**
+     * @param restored supplies the access check for a run restored from the job's mirror, or null if the job may use
+     *     any file
+     */
     public static Behavior<RunCommand> launch(RunRequest request, Surroundings node, Supplier<InputCheck> restored) {
         Behavior<Message> behavior = Behaviors.setup(context ->
                 Behaviors.withStash(STASHED, stash -> new TrainingLauncher(context, stash, request, node, restored)));
@@ -173,7 +178,7 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
                 TrainingLauncher::looked);
     }
 
-    /** Any thread. */
+    /** May be called on any thread. */
     private CompletionStage<Looked> prepare(ReferencePass.Scored scored) {
         return tasks.start(
                         new PrepareFolder(request.job(), request.recipe(), request.dir(), request.confined(), scored))
@@ -196,7 +201,7 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
         return this;
     }
 
-    /** Which shards the prepared run needs. */
+    /** Reads the data record, and builds the request for the prepared run's shards. */
     private Looked look(PrepareFolder.Prepared prepared) throws IOException {
         DataRecord record = RunDataFile.read(request.dir());
         return new Looked(prepared, RunDataState.request(run(), prepared.spec(), request.dir(), record), record, null);
@@ -235,14 +240,15 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
             }
             endWithoutData();
             if (asked.command() instanceof RunCommand.Suspend && spec == null) {
-                // encoding examples and the reference pass can take hours, and the node's end has nothing to save
+                // encoding and the reference pass can take hours, and there is no state to save before the node shuts
+                // down
                 endUnstarted();
             }
         }
         return this;
     }
 
-    /** A run that has no data to begin with has nothing to save: its end does not wait for them. */
+    /** Honours a stop request immediately if the run is still waiting for data, because it has nothing to save. */
     private void endWithoutData() {
         if (endAsked && feedMissing && coordinator == null) {
             endUnstarted();
@@ -312,7 +318,9 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
         }
     }
 
-    /** Whoever still waits hears that nothing was changed; what was kept just now comes in when the run goes on. */
+    /**
+     * Fails all pending data change requests. A change that was just stored still takes effect when the run resumes.
+     */
     private Behavior<Message> onPostStop() {
         mirror.close();
         tasks.cancel();
@@ -345,7 +353,7 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
         return this;
     }
 
-    /** @param then what the feeder has to know once the change is kept, or null */
+    /** @param then the message for the feeder once the change is stored, or null */
     private void keep(CompletionStage<JobAnswer> kept, RunFeeder.Keep then) {
         getContext().pipeToSelf(kept, (answer, error) -> new Changed(answer, then, error));
     }
@@ -433,7 +441,7 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
         return this;
     }
 
-    /** @param record returns why the run must stop, or nothing */
+    /** @param record updates the shard state, and returns the reason to stop or an empty reason */
     private void stopIfDamaged(String what, RunFiles.ShardWork<Reason> record) {
         ActorRef<RunCoordinator.Command> told = coordinator;
         var unused = files.withShards(record)
@@ -459,7 +467,7 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
                         (all, error) -> error == null ? all : new Opened(null, null, error));
     }
 
-    /** Any thread. */
+    /** May be called on any thread. */
     private CompletionStage<Opened> withReplay(RunDataState data) {
         PlanForkReplay plan = new PlanForkReplay(
                 request.job(), spec, request.dir(), data.recipeDigest(), request.confined(), newChapter);
@@ -593,7 +601,10 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
                         RunCoordinator.create(assignment, ports, feed, parent, node.clock()));
     }
 
-    /** Called by {@link ForkReplay}, so it reads only what no longer changes. */
+    /**
+     * Creates a replay stage's coordinator. It runs in the {@link ForkReplay} actor, so it may read only fields that no
+     * longer change.
+     */
     private Behavior<RunCoordinator.Command> replaying(
             ReplayStage stage, RunFolder folder, Consumer<RunNews> watchers, ActorRef<RunUpdate> parent) {
         RunFiles ports = new RunFiles(

@@ -21,7 +21,7 @@ import org.steelworks.ops.transfer.upload.UploadStore;
 
 /** Works out what a token below the role admin may use on this node. Thread-safe. */
 public final class Access {
-    /** They expose the environment and the memory of the node's processes. */
+    /** These folders expose the environment and the memory of the node's processes. */
     private static final List<Path> SYSTEM = List.of(Path.of("/proc"), Path.of("/sys"), Path.of("/dev"));
 
     private final AccessSettings settings;
@@ -35,7 +35,7 @@ public final class Access {
     }
 
     /**
-     * What a token may use now. Blocks on the disk.
+     * Returns a token's current permissions. Blocks on disk I/O.
      *
      * @param jobs all jobs of the cluster
      */
@@ -55,7 +55,10 @@ public final class Access {
                 tasks);
     }
 
-    /** The task that fails unless a stored job's recipe leads only to the inputs that it was accepted with. Blocks on the disk. */
+    /**
+     * Returns a task that fails if a stored job's recipe now resolves to inputs other than those accepted at
+     * submission. Blocks on disk I/O.
+     */
     public ChildTask<JobInputs> startCheck(String recipe, Path dir, JobOwner owner, JobInputs inputs) {
         JobInputs listed = inputs.with(dir);
         PathRule links =
@@ -63,7 +66,7 @@ public final class Access {
         return new StartCheck(recipe, dir, new ListedAccess(listed, new ReadAccess(owner.name(), links)), hub);
     }
 
-    /** Judges a run that a job restores from its mirror. Blocks on the disk. */
+    /** Returns the access check for a run that a job restores from its mirror. Blocks on disk I/O. */
     public InputCheck restoreCheck(Path dir, JobInputs inputs) {
         JobInputs listed = inputs.with(dir);
         Set<Path> readable = withTargets(settings.readRoots());
@@ -80,7 +83,12 @@ public final class Access {
         return folders;
     }
 
-    /** @param listed roots; they open the folder of all jobs and the hub cache only by naming them exactly */
+    /**
+     * Returns the paths that tokens may not access.
+     *
+     * @param listed the configured roots. The jobs folder and the hub cache are denied unless a root names them
+     *     exactly.
+     */
     private Set<Path> closed(List<Path> listed) {
         List<Path> closed = new ArrayList<>(List.of(settings.jobsDir(), hub.cache()));
         closed.removeAll(listed);
@@ -96,14 +104,17 @@ public final class Access {
         return withTargets(closed);
     }
 
-    /** Folders that the administrator chose, each as it is written and with its links resolved. */
+    /** Returns each folder both as given and with its links resolved. For folders that the administrator chose. */
     private static Set<Path> withTargets(Collection<Path> folders) {
         Set<Path> both = new HashSet<>(folders);
         folders.forEach(folder -> Links.resolve(folder).ifPresent(both::add));
         return both;
     }
 
-    /** Only the links above an anchor are resolved: replacing a job's folder by a link must not open the link's target. */
+    /**
+     * Returns the job folders, and their paths under the resolved write roots and jobs folder. Links below those roots
+     * are not resolved, so replacing a job's folder with a link grants no access to the link's target.
+     */
     private Set<Path> jobFolders(Stream<String> paths) {
         List<Path> anchors = new ArrayList<>(settings.writeRoots());
         anchors.add(settings.jobsDir());

@@ -2,13 +2,13 @@ package org.steelworks.ops.node.access;
 
 /** A token's request is refused. The message quotes no file, and does not say whether a forbidden path exists. */
 public final class AccessRefused extends RuntimeException {
-    /** Why. */
+    /** The cause of a refusal. */
     public enum Kind {
-        /** The token may not do it. The hint names the setting that would allow it. */
+        /** The token lacks permission. The hint names the setting that would grant it. */
         FORBIDDEN,
-        /** A file that the token may read is missing, so what it names cannot be checked. */
+        /** A file that the token may read is missing, so the inputs that it references cannot be checked. */
         MISSING,
-        /** The hub cannot be asked now. The same request may succeed later. */
+        /** The hub is unavailable. The same request may succeed later. */
         UNAVAILABLE,
         /** A recipe, or a file that the token may read, is not valid. */
         INVALID
@@ -27,7 +27,7 @@ public final class AccessRefused extends RuntimeException {
         return kind;
     }
 
-    /** What to do. */
+    /** How to fix the problem. */
     public String hint() {
         return hint;
     }

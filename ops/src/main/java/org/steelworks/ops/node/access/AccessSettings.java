@@ -13,11 +13,12 @@ import org.steelworks.core.hub.HubName;
 import org.steelworks.core.s3.S3Url;
 
 /**
- * The settings of {@code steel.access}, and where the node keeps what they must not expose. All paths are absolute and normalized.
+ * The settings of {@code steel.access}, and the node's private paths. All paths are absolute and normalized.
  *
- * @param rewardCommands whole command lines
- * @param hubModels {@code owner/name} or {@code owner/*}
- * @param nodeDir the node's folder; for a joined node, the one with its keys, which contains {@code steel.node.dir}
+ * @param rewardCommands the allowed reward commands, as whole command lines
+ * @param hubModels the allowed hub models, as {@code owner/name} or {@code owner/*}
+ * @param nodeDir the node's folder. For a joined node, this is the folder with its keys, which contains
+ *     {@code steel.node.dir}.
  * @param secrets the node's key, password and configuration files
  */
 public record AccessSettings(

@@ -8,7 +8,8 @@ import org.steelworks.ops.remote.hub.HubSettings;
 import org.steelworks.ops.run.inputs.Input;
 
 /**
- * One check of a token's access, in a child process. The hub is asked afterwards by the node, so that a slow hub occupies no child.
+ * Runs one access check for a token in a child process. The node checks hub models afterwards, so that a slow hub does
+ * not tie up a child.
  *
  * @param dir the job's folder, or null
  */

@@ -6,7 +6,7 @@ import org.steelworks.core.job.JobInputs;
 /**
  * A recipe that a token may submit.
  *
- * @param folder against which the scheduler may resolve its relative paths
- * @param inputs all that its job may use; null for an administrator's job
+ * @param folder the folder against which the scheduler may resolve relative paths
+ * @param inputs everything that the job may use, or null for an administrator's job
  */
 public record AllowedRecipe(Path folder, JobInputs inputs) {}

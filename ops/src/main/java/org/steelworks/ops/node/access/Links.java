@@ -14,7 +14,7 @@ final class Links {
 
     private Links() {}
 
-    /** Where an absolute path leads; empty if its links form a loop or cannot be read. */
+    /** Resolves an absolute path. Returns empty if its links form a loop or cannot be read. */
     static Optional<Path> resolve(Path path) {
         Deque<Path> rest = new ArrayDeque<>();
         path.forEach(rest::add);

@@ -9,10 +9,10 @@ import org.steelworks.ops.run.inputs.Input;
 import org.steelworks.ops.run.inputs.InputCheck;
 
 /**
- * Judges the inputs of a job that starts by the list that it was accepted with.
+ * Checks the inputs of a starting job against the list that was accepted at submission.
  *
- * @param listed includes the job's own folder
- * @param links where the links in listed paths may lead
+ * @param listed the accepted inputs, including the job's own folder
+ * @param links restricts the targets of links in the listed paths
  */
 record ListedAccess(JobInputs listed, ReadAccess links) implements InputCheck {
     @Override

@@ -5,15 +5,16 @@ import java.util.Set;
 import java.util.regex.Pattern;
 
 /**
- * Whether a path is inside the folders that a token may use. The nearest folder above the path decides, so a root that contains the
- * node's folder does not open it, and a job's folder inside the node's folder is open to its owner. It compares absolute,
- * normalized paths and does not resolve links.
+ * Decides whether a token may use a path. The nearest listed ancestor decides. For example, a root that contains the
+ * node's folder grants no access to it, but a job's folder inside the node's folder is accessible to its owner.
  *
- * @param open files and folders that may be used
- * @param closed folders that may not, even if they are also in {@code open}
+ * <p>Compares absolute, normalized paths and does not resolve links.
+ *
+ * @param open the allowed files and folders
+ * @param closed the denied files and folders, which take precedence over the same path in {@code open}
  */
 public record PathRule(Set<Path> open, Set<Path> closed) {
-    /** What {@code steel cert} writes holds the keys of a cluster, wherever it is stored. */
+    /** The files of {@code steel cert} contain a cluster's keys, so they are denied in any folder. */
     private static final Pattern KEYS = Pattern.compile(".*\\.(join|invite|p12)|authority\\.password|data\\.key");
 
     public PathRule {

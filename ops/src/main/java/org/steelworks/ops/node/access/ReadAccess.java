@@ -22,7 +22,7 @@ public final class ReadAccess {
 
     private final String token;
     private final PathRule rule;
-    /** Resolved folders whose contents have passed. */
+    /** Resolved folders whose contents have passed the check. */
     private final Set<Path> checked = new HashSet<>();
 
     ReadAccess(String token, PathRule rule) {
@@ -47,7 +47,7 @@ public final class ReadAccess {
         });
     }
 
-    /** Where a path leads, if both the path and its target are allowed. Does not look into a folder. */
+    /** Returns the resolved path if both the path and its target are allowed. Does not check a folder's contents. */
     Optional<Path> target(Path path) {
         return rule.allows(path.normalize()) ? Links.resolve(path).filter(rule::allows) : Optional.empty();
     }

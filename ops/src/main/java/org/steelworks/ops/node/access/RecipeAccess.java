@@ -17,7 +17,7 @@ import org.steelworks.ops.run.inputs.InputCheck;
 import org.steelworks.ops.run.inputs.InputResolver;
 import org.steelworks.ops.run.inputs.InvalidInput;
 
-/** Judges the inputs of a recipe by the rights of the token that submits it. */
+/** Checks the inputs of a recipe against the permissions of the submitting token. */
 final class RecipeAccess implements InputCheck {
     private final TokenAccess access;
     private final InputResolver resolver;
@@ -31,7 +31,7 @@ final class RecipeAccess implements InputCheck {
         this.dir = dir;
     }
 
-    /** The hub models found so far. The caller must still judge them. */
+    /** The hub models found so far. The caller must still check them. */
     List<Input.HubModel> hubModels() {
         return hubModels;
     }
@@ -42,7 +42,8 @@ final class RecipeAccess implements InputCheck {
 
     AllowedRecipe recipe(String text, String name, Path folder) {
         return refusing(() -> {
-            // a hub name or a word of a command means a file if the folder has one, which would reveal that it exists
+            // A hub name or a command argument resolves to a file if the folder has one of that name, which would
+            // reveal that the file exists.
             boolean probes = resolver.uses(text, name, folder).stream()
                     .anyMatch(use -> use instanceof RecipeUse.Program
                             || (use instanceof RecipeUse.File file && file.hub().isPresent()));

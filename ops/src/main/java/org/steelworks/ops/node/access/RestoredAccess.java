@@ -11,8 +11,8 @@ import org.steelworks.ops.run.inputs.Input;
 import org.steelworks.ops.run.inputs.InputCheck;
 
 /**
- * Judges what the files of a restored run lead to. Data that was added to the run is not among the job's listed inputs, so the read roots
- * and prefixes count too.
+ * Checks the inputs that a restored run's files reference. Data that was added to the run is not among the job's listed
+ * inputs, so the read roots and S3 prefixes are also allowed.
  */
 record RestoredAccess(ListedAccess job, List<S3Url> prefixes) implements InputCheck {
     @Override

@@ -19,8 +19,8 @@ import org.steelworks.ops.remote.hub.HubSettings;
 import org.steelworks.ops.run.inputs.Input;
 
 /**
- * What one token below the role admin may use. For one request and one thread. Its methods block on the disk and the hub, and throw
- * {@link AccessRefused}.
+ * The permissions of a non-admin token. Use an instance for one request on one thread. Its methods block on the disk
+ * and the hub, and throw {@link AccessRefused}.
  */
 public final class TokenAccess {
     private final String token;
@@ -48,7 +48,7 @@ public final class TokenAccess {
         this.writes = writes;
     }
 
-    /** What the token may read in place. */
+    /** The token's read permissions for local paths. */
     public ReadAccess reads() {
         return reads;
     }
@@ -63,11 +63,11 @@ public final class TokenAccess {
     }
 
     /**
-     * Checks everything that a recipe names.
+     * Checks everything that a recipe references.
      *
-     * @param name what messages call the recipe
-     * @param folder against which relative paths are resolved
-     * @param dir the job's folder, absolute and normalized; null if the scheduler will choose it
+     * @param name the recipe's name in error messages
+     * @param folder the folder against which relative paths are resolved
+     * @param dir the job's folder, absolute and normalized, or null if the scheduler will choose it
      */
     public AllowedRecipe requireRecipe(String text, String name, Path folder, Path dir) {
         if (dir != null) {

@@ -9,9 +9,9 @@ import java.util.stream.Stream;
 import org.steelworks.ops.node.access.AccessRefused.Kind;
 
 /**
- * Where a token's job may write. Blocks on the disk.
+ * Checks where a token's job may write. Blocks on disk I/O.
  *
- * @param rule opens the write roots and the folders of the token's jobs
+ * @param rule allows the write roots and the folders of the token's jobs
  * @param own the folders of the token's jobs
  * @param others the folders of all other jobs
  */

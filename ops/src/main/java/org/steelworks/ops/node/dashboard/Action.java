@@ -3,15 +3,15 @@ package org.steelworks.ops.node.dashboard;
 import org.steelworks.core.html.Html;
 
 /**
- * A button that changes something by the API. What became of it, or why nothing did, is shown beside it.
+ * A button that calls the API. The result or error is shown next to it.
  *
- * @param method such as {@code POST}
- * @param path of the API
- * @param body JSON, or null; {@code %} in it stands for the value of the field
- * @param label on the button
- * @param sure question that is asked first, or null
- * @param field label of a field for a number, or null
- * @param value of the field at first
+ * @param method the HTTP method, such as {@code POST}
+ * @param path the API path
+ * @param body the JSON body, or null. A {@code %} is replaced with the value of the input field.
+ * @param label the button's text
+ * @param sure the confirmation prompt, or null
+ * @param field the label of a numeric input field, or null
+ * @param value the field's initial value
  */
 record Action(String method, String path, String body, String label, String sure, String field, long value) {
     static Action post(String path, String body, String label, String sure) {
@@ -41,7 +41,7 @@ record Action(String method, String path, String body, String label, String sure
         html.element("span", "", "class", "answer", "role", "status").close("span");
     }
 
-    /** Workers are counted from 1, priorities may be negative. */
+    /** The input field's minimum: worker counts start at 1, and priorities may be negative. */
     private String min() {
         return body.contains("workers") ? "1" : "-1000";
     }

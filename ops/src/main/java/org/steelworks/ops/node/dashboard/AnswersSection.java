@@ -8,22 +8,22 @@ import org.steelworks.core.id.JobId;
 import org.steelworks.core.reward.RewardFunction.Verdict;
 import org.steelworks.ops.run.files.Completions;
 
-/** What a model that learns from rewards answered in a step, with a choice of step and verdict. */
+/** Shows the completions of one step of a GRPO run, with a filter for step and verdict. */
 final class AnswersSection {
-    /** Answers on the page. */
+    /** The maximum number of completions on the page. */
     static final int MOST = 40;
 
     /**
-     * What a reader wants to see.
+     * The selected filter.
      *
-     * @param step 0 for the newest
-     * @param verdict empty for all
+     * @param step the step, or 0 for the latest
+     * @param verdict the verdict, or empty for all
      */
     record Wish(long step, String verdict) {
         private static final String STEP = "answers_of";
         private static final String VERDICT = "verdict";
 
-        /** From a page's query; what makes no sense there is passed over. */
+        /** Parses the query parameters, ignoring invalid values. */
         static Wish of(Map<String, String> query) {
             String step = query.getOrDefault(STEP, "");
             String verdict = query.getOrDefault(VERDICT, "");
@@ -43,7 +43,7 @@ final class AnswersSection {
         this.texts = new ComparisonSections(html, words);
     }
 
-    /** Nothing where the run has no answers. */
+    /** Renders nothing if the run has no completions. */
     void of(JobId job, Wish wish, Completions answers) {
         if (answers.step() == 0) {
             return;
@@ -86,7 +86,7 @@ final class AnswersSection {
         html.close("dl").close("li");
     }
 
-    /** No section, so that what is chosen stays while the page goes on. */
+    /** The form is outside any section, so that live updates do not reset the selection. */
     private void filter(JobId job, Wish wish, Completions answers) {
         html.open("form", "class", "filter", "action", "/ui/runs/" + job + "#answers", "method", "get");
         html.open("label").text(words.say("answers.step") + " ");

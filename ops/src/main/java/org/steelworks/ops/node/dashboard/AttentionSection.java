@@ -7,7 +7,7 @@ import org.steelworks.core.job.JobView;
 import org.steelworks.ops.node.status.Attention;
 import org.steelworks.ops.node.status.ClusterSnapshot;
 
-/** The top of a page: the one thing that needs a person first and large, with what to do; then the others. */
+/** The alerts at the top of a page, each with advice. The first alert is shown larger. */
 final class AttentionSection {
     private static final int LISTED = 6;
 
@@ -22,12 +22,12 @@ final class AttentionSection {
         this.snapshot = snapshot;
     }
 
-    /** All there are; a quiet line where there is none. */
+    /** Renders all alerts, or an all-clear line if there are none. */
     void all() {
         show(snapshot.attentions(), true);
     }
 
-    /** Those of one job, or nothing. */
+    /** Renders the alerts of one job, if it has any. */
     void of(JobView job) {
         linked = false;
         show(

@@ -22,7 +22,7 @@ record ClusterPage(Html html, Words words) {
         });
     }
 
-    /** The way to each table, which may be far below, and whether something in it needs a look. */
+    /** Renders a link to each table, with the number of its rows that need attention. */
     private void contents(ClusterSnapshot snapshot) {
         html.open("nav", "class", "pages contents", "aria-label", words.say("cluster.title"));
         link("members", MembersSection.withMissing(snapshot), NeedsALook::member);

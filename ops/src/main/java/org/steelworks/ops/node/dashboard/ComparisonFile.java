@@ -10,14 +10,14 @@ import org.steelworks.eval.compare.Pair;
 import org.steelworks.eval.compare.Shown;
 import org.steelworks.eval.result.ResultFiles;
 
-/** Two evaluations beside each other as one file, which loads nothing. */
+/** Renders the comparison of two evaluations as a self-contained HTML file. */
 public final class ComparisonFile {
-    /** Questions in a file. */
+    /** The maximum number of questions in the file. */
     static final int MOST = 300;
 
     private ComparisonFile() {}
 
-    /** The page, with questions about which the models differ first. */
+    /** Returns the HTML. Questions on which the models disagree come first. */
     public static String render(Comparison comparison) throws IOException {
         Words words = new Words(Language.EN);
         String title = words.say("compare.title");
@@ -62,7 +62,7 @@ public final class ComparisonFile {
                 .toString();
     }
 
-    /** At most so many, evenly from all places, so that no task is left out for being late in the order. */
+    /** Picks at most {@code most} evenly spaced elements, so that later tasks are also represented. */
     static <T> List<T> spread(List<T> all, int most) {
         if (all.size() <= most) {
             return all;

@@ -19,11 +19,11 @@ import org.steelworks.eval.result.ResultFiles;
 import org.steelworks.ops.jobs.eval.EvalScores;
 import org.steelworks.ops.node.status.ClusterSnapshot;
 
-/** Two jobs that evaluated models, question by question. */
+/** The page that compares two evaluation jobs, question by question. */
 record ComparisonPage(Words words, Html html, JobView job, ComparisonWish wish) {
-    /** Questions on a page. */
+    /** The number of questions per page. */
     static final int PAGE = 20;
-    /** Jobs to choose from. */
+    /** The maximum number of jobs in the drop-down list. */
     private static final int JOBS = 200;
 
     static String render(
@@ -63,7 +63,7 @@ record ComparisonPage(Words words, Html html, JobView job, ComparisonWish wish) 
                 .toString();
     }
 
-    /** Asks which evaluation to compare with; newest first. */
+    /** Renders the form for choosing the other evaluation, with the newest first. */
     static void choice(Html html, Words words, JobView job, ClusterSnapshot snapshot, String chosen) {
         List<JobView> others = snapshot.jobs().stream()
                 .filter(one -> isEvaluation(one) && !one.id().equals(job.id()))
@@ -89,7 +89,7 @@ record ComparisonPage(Words words, Html html, JobView job, ComparisonWish wish) 
         html.close("form").close("section");
     }
 
-    /** In place of what cannot be shown yet; the page puts it there once it can. */
+    /** Renders a message in place of the comparison. A live update fills in the sections once results are available. */
     private void sentence(String piece) {
         html.open("section", "id", "compared", "data-section", "");
         html.open("p", "class", "reason").piece(piece).close("p").close("section");
@@ -126,7 +126,7 @@ record ComparisonPage(Words words, Html html, JobView job, ComparisonWish wish) 
         }
     }
 
-    /** No section, so that what is chosen stays while the page goes on. */
+    /** The form is outside any section, so that live updates do not reset the selection. */
     private void filter(Comparison comparison) {
         html.open("form", "class", "filter", "action", path(job) + "#questions", "method", "get");
         html.open("input", "type", "hidden", "name", ComparisonWish.OTHER, "value", wish.other());

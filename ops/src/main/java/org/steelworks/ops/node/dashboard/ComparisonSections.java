@@ -12,11 +12,11 @@ import org.steelworks.eval.compare.Difference;
 import org.steelworks.eval.compare.Outcome;
 import org.steelworks.eval.compare.Question;
 
-/** Two evaluations beside each other: the counts of each task, and questions with both answers. */
+/** Renders two evaluations side by side: the counts for each task, and the questions with both answers. */
 record ComparisonSections(Html html, Words words) {
-    /** With more tasks than these, subjects are folded away behind their groups. */
+    /** With more tasks than this, the groups are shown and their subjects are collapsed. */
     private static final int TASKS = 12;
-    /** Characters of an answer that are seen at once. */
+    /** An answer with more characters than this is collapsed. */
     private static final int SHORT = 400;
 
     private static final int BEGINNING = 80;
@@ -90,7 +90,7 @@ record ComparisonSections(Html html, Words words) {
         return counted ? Words.count(count) : "–";
     }
 
-    /** A probability; those that nobody tells apart from 0 are not given as 0. */
+    /** Formats a p-value. Very small values are shown as an upper bound instead of 0. */
     static String chance(double chance) {
         return (chance < RARE ? "< " : "") + String.format(Locale.ROOT, "%.4f", Math.max(RARE, chance));
     }
@@ -113,7 +113,7 @@ record ComparisonSections(Html html, Words words) {
         return String.join("; ", parts);
     }
 
-    /** Which evaluations they are; the pieces are finished. */
+    /** Renders the headings of the two evaluations. The arguments are HTML and are not escaped. */
     void sides(String first, String second) {
         html.open("section", "id", "sides", "data-section", "").open("dl", "class", "answers panel");
         html.open("div").element("dt", words.say("compare.first")).open("dd").piece(first);
@@ -122,7 +122,7 @@ record ComparisonSections(Html html, Words words) {
         html.close("dd").close("div").close("dl").close("section");
     }
 
-    /** @param from number of the first one */
+    /** @param from the number of the first question */
     void questions(List<Question> questions, int from) {
         html.open("ol", "class", "questions", "start", Integer.toString(from));
         int number = from;
@@ -195,7 +195,7 @@ record ComparisonSections(Html html, Words words) {
         return Character.toString('A' + option);
     }
 
-    /** A letter with its option behind it, or what it is where it stands for none. */
+    /** Appends the option's text to an answer that is an option letter. Returns other answers unchanged. */
     private static String option(Question question, String answer) {
         for (int i = 0; i < question.options().size(); i++) {
             if (answer.equals(letter(i))) {
@@ -205,7 +205,7 @@ record ComparisonSections(Html html, Words words) {
         return answer;
     }
 
-    /** A long one is folded away behind its beginning. */
+    /** Renders a text. A long text is collapsed to a preview. */
     void text(String id, String text) {
         if (text.length() <= SHORT) {
             said("p", text.isEmpty() ? "–" : text);
@@ -221,7 +221,7 @@ record ComparisonSections(Html html, Words words) {
         html.element(tag, text, "class", "said", "lang", language(text));
     }
 
-    /** For the voice that reads it out, and the shapes of its characters. */
+    /** Detects a text's language, for screen readers and font selection. */
     private static String language(String text) {
         return HAN.matcher(text).find() ? Language.ZH.tag() : Language.EN.tag();
     }

@@ -8,11 +8,11 @@ import java.util.stream.Stream;
 import org.steelworks.eval.compare.Shown;
 
 /**
- * What a reader wants to see of a comparison.
+ * The query options of the comparison page.
  *
- * @param other id of the job to compare with, empty before one is chosen
- * @param task a task or a group, empty for all
- * @param page from 1
+ * @param other the id of the job to compare with, or empty if none is selected
+ * @param task a task or a group, or empty for all
+ * @param page the page number, starting at 1
  */
 record ComparisonWish(String other, String task, Shown shown, int page) {
     static final String OTHER = "with";
@@ -20,7 +20,7 @@ record ComparisonWish(String other, String task, Shown shown, int page) {
     static final String SHOWN = "show";
     private static final String PAGE = "page";
 
-    /** From a page's query; what makes no sense there is passed over. */
+    /** Parses the query parameters, ignoring invalid values. */
     static ComparisonWish of(Map<String, String> query) {
         String shown = query.getOrDefault(SHOWN, "").toUpperCase(Locale.ROOT);
         String page = query.getOrDefault(PAGE, "");
@@ -38,7 +38,7 @@ record ComparisonWish(String other, String task, Shown shown, int page) {
         return new ComparisonWish(other, task, shown, number);
     }
 
-    /** The query that says it. */
+    /** Returns these options as a query string. */
     String query() {
         return "?" + OTHER + "=" + encoded(other) + "&" + TASK + "=" + encoded(task) + "&" + SHOWN + "=" + shown.word()
                 + "&" + PAGE + "=" + page;

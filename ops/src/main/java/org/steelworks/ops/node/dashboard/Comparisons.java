@@ -8,8 +8,9 @@ import org.steelworks.eval.compare.Comparison;
 import org.steelworks.eval.result.ResultFiles;
 
 /**
- * The comparisons that were looked at last: to make one reads all answers once, and a page that is open asks again and again.
- * Thread-safe; who asks for one that is being made waits for it.
+ * Caches the most recently used comparisons. Building one reads all answers, and an open page requests it repeatedly.
+ *
+ * <p>Thread-safe. A caller that requests a comparison under construction waits for it.
  */
 final class Comparisons {
     private static final int KEPT = 4;
@@ -27,7 +28,7 @@ final class Comparisons {
 
     private final Map<List<ResultFiles>, Slot> entries = new RecentMap<>(KEPT);
 
-    /** Files of results never change: each evaluation has names of its own. */
+    /** Entries never become stale, because each evaluation writes its results under new file names. */
     Comparison of(ResultFiles first, ResultFiles second) throws IOException {
         Slot entry;
         synchronized (entries) {

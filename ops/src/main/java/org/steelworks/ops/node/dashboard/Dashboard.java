@@ -50,9 +50,10 @@ import org.steelworks.ops.run.scores.ScoreCurve;
 import org.steelworks.ops.run.scores.ScoresFile;
 
 /**
- * The pages. Rendered on the server from the same state that the API shows; a page keeps itself up to date by fetching
- * itself again when the stream of changes says so. Everything comes from here, nothing from elsewhere. A page needs the
- * cookie that signing in with a token gives; buttons use the API with the token itself.
+ * The dashboard's routes. Pages are rendered on the server from the same state as the API, and load no external
+ * resources. A page refetches itself when the event stream reports a change.
+ *
+ * <p>Pages require the cookie that is set by signing in with a token. Buttons call the API with the token itself.
  */
 public final class Dashboard {
     private static final Logger LOG = LoggerFactory.getLogger(Dashboard.class);
@@ -72,10 +73,10 @@ public final class Dashboard {
     private final OperatorTables operators = new OperatorTables();
 
     /**
-     * The pages of a node.
+     * Creates a node's dashboard.
      *
-     * @param curves shared with the API
-     * @param tls whether cookies may travel over TLS only
+     * @param curves the metrics cache shared with the API
+     * @param tls whether to restrict cookies to TLS
      */
     public Dashboard(
             ActorSystem<?> system,
@@ -92,7 +93,6 @@ public final class Dashboard {
         this.blocking = system.dispatchers().lookup(DispatcherSelector.blocking());
     }
 
-    /** All routes of the pages. */
     public List<Endpoint> endpoints() {
         return List.of(
                 Endpoint.get("/", Role.VIEWER, this::overview),
@@ -120,7 +120,10 @@ public final class Dashboard {
         return CompletableFuture.completedFuture(response);
     }
 
-    /** In place of a page that cannot be had: the sign-in page for those who are not signed in, else what is wrong. */
+    /**
+     * Returns the HTML response for a failed page request: the sign-in page for status 401, and otherwise an error
+     * page. Returns empty for other requests.
+     */
     public Optional<HttpResponse> problemPage(HttpRequest request, Problem problem, String requestId) {
         String path = request.getUri().path();
         if (!request.method().value().equals("GET") || (!path.equals("/") && !path.startsWith("/ui/"))) {
@@ -284,7 +287,10 @@ public final class Dashboard {
         T read(Path dir) throws IOException;
     }
 
-    /** What a job's folder has; a page without it is better than none, and the log says what is wrong. */
+    /**
+     * Reads from a job's folder. On failure, logs a warning and returns the fallback, so that the rest of the page is
+     * still shown.
+     */
     private static <T> T read(JobView job, T otherwise, Reader<T> reader) {
         try {
             return reader.read(Path.of(job.dir()));

@@ -14,21 +14,21 @@ import org.steelworks.core.spec.ForkSpec;
 /**
  * A training job and the jobs that were forked from it.
  *
- * @param step at which it left its parent; null for a job that is no fork
+ * @param step the step at which the job was forked from its parent, or null if it is not a fork
  */
 record ForkTree(JobView job, Long step, List<ForkTree> children) {
 
     /**
-     * The whole family of a job, from its oldest ancestor that is still listed.
+     * Builds the tree that contains a job, rooted at its oldest ancestor that is still listed.
      *
-     * @param forks gives null for a job that is no fork
+     * @param forks returns a job's fork specification, or null if the job is not a fork
      */
     static ForkTree of(JobView job, List<JobView> jobs, Function<JobView, ForkSpec> forks) {
         List<JobView> byAge = jobs.stream()
                 .filter(JobView::trains)
                 .sorted(Comparator.comparingLong(JobView::submittedMs))
                 .toList();
-        // a parent is older than its fork, so there is no cycle even where a folder is used again
+        // A parent is older than its fork, so there is no cycle even if a folder is reused.
         Map<String, JobView> byFolder = new HashMap<>();
         Map<JobId, JobView> parents = new HashMap<>();
         Map<JobId, List<JobView>> children = new HashMap<>();
@@ -58,7 +58,7 @@ record ForkTree(JobView job, Long step, List<ForkTree> children) {
                         .toList());
     }
 
-    /** Parents before their forks. */
+    /** Returns the jobs in pre-order. */
     Stream<JobView> jobs() {
         return Stream.concat(Stream.of(job), children.stream().flatMap(ForkTree::jobs));
     }

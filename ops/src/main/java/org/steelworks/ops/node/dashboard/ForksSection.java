@@ -10,7 +10,7 @@ import org.steelworks.ops.run.curves.LineChart;
 /** The forks of a run as a tree, and the forms to fork it and to compare it. */
 record ForksSection(Html html, Words words) {
 
-    /** Jobs in the list to choose from. */
+    /** The maximum number of jobs in the drop-down list. */
     private static final int CHOICES = 100;
 
     void of(JobView job, ForkTree family, ClusterSnapshot snapshot) {
@@ -23,7 +23,7 @@ record ForksSection(Html html, Words words) {
         compare(job, snapshot);
     }
 
-    /** @param current is marked */
+    /** @param current the job to highlight */
     void tree(JobView current, ForkTree family) {
         html.open("div", "class", "panel tree").open("ul");
         node(current, family);

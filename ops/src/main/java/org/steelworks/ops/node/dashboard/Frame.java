@@ -3,7 +3,7 @@ package org.steelworks.ops.node.dashboard;
 import java.util.function.Consumer;
 import org.steelworks.core.html.Html;
 
-/** What all pages have around them: head, navigation, language switch, live line, footer. */
+/** The layout shared by all pages: head, navigation, language switch and connection status. */
 final class Frame {
     private final Words words;
     private final Language language;
@@ -60,7 +60,10 @@ final class Frame {
         return html.close("body").close("html").toString();
     }
 
-    /** Shown by the page itself once its node is silent: old values must not look like a quiet night. */
+    /**
+     * Renders a hidden warning that the page's script shows if the node stops responding, so that stale values are not
+     * mistaken for current ones.
+     */
     private void stale(Html html) {
         html.open("div", "id", "stale", "class", "alarm urgent first", "role", "alert", "hidden", "");
         html.open("h2").element("span", "⚠", "class", "icon", "aria-hidden", "true");

@@ -9,20 +9,20 @@ import org.steelworks.core.job.JobState;
 import org.steelworks.core.job.JobView;
 
 /**
- * Which jobs a page shows: what runs first, then what waits in the order in which it will start, then what has ended,
- * newest first.
+ * Filters, sorts and paginates the job list. Active jobs come first, then queued jobs in start order, then finished
+ * jobs with the newest first.
  */
 final class JobListSection {
-    /** In a page's query. */
+    /** The query parameter for the page number. */
     static final String PAGE = "page";
 
     private JobListSection() {}
 
     /**
-     * What a reader wants to see.
+     * The selected filter and page.
      *
-     * @param state one of {@link Group}'s words, empty for all
-     * @param text part of id, name, kind or reason
+     * @param state the lowercase name of a {@link Group}, or empty for all
+     * @param text a substring of the job's id, name, kind or reason
      */
     record Wish(String state, String text, int page) {
         static Wish of(PageRequest asked) {
@@ -39,7 +39,7 @@ final class JobListSection {
         }
     }
 
-    /** What readers tell apart. */
+    /** The groups of job states that the filter offers. */
     enum Group {
         ACTIVE,
         QUEUED,
@@ -57,7 +57,7 @@ final class JobListSection {
         }
     }
 
-    /** {@code all} are in the order of their submits. */
+    /** @param all all jobs, in submission order */
     static Page<JobView> of(List<JobView> all, Wish wish) {
         List<JobView> active = new ArrayList<>();
         List<JobView> queued = new ArrayList<>();
@@ -68,7 +68,7 @@ final class JobListSection {
             }
         }
         queued.sort(Comparator.comparingInt(JobView::priority).reversed());
-        // of those that ended in the same moment, too
+        // The sort is stable, so among jobs that ended at the same time the last submitted comes first.
         Collections.reverse(ended);
         ended.sort(Comparator.comparingLong(JobView::changedMs).reversed());
         active.addAll(queued);

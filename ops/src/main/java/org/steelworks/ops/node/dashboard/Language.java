@@ -9,12 +9,12 @@ import org.steelworks.core.reason.Reason;
 import org.steelworks.ops.node.http.Call;
 import org.steelworks.ops.node.status.AttentionWords;
 
-/** The languages of pages, each with its words. */
+/** The dashboard's languages, each with its translations. */
 enum Language {
     EN("en", "English"),
     ZH("zh", "中文");
 
-    /** Cookie with the language a reader chose. */
+    /** The cookie that stores the selected language. */
     static final String COOKIE = "steel_lang";
 
     private final String tag;
@@ -33,7 +33,10 @@ enum Language {
                 : Resources.properties(Language.class, "reasons_" + tag + ".properties");
     }
 
-    /** What a request wants: its query, else its cookie, else its browser's language, else English. */
+    /**
+     * Selects the language from the query, the cookie or the Accept-Language header, in that order. Defaults to
+     * English.
+     */
     static Language of(Call call) {
         String wanted = call.query().getOrDefault("lang", call.cookie(COOKIE).orElse(""));
         for (Language language : values()) {
@@ -49,22 +52,22 @@ enum Language {
         return tag;
     }
 
-    /** What speakers call it. */
+    /** The language's native name. */
     String ownName() {
         return name;
     }
 
-    /** Its words for what needs a person. */
+    /** The translations of alerts. */
     AttentionWords attention() {
         return attention;
     }
 
-    /** The other one. */
+    /** The language that the language switch offers. */
     Language other() {
         return this == EN ? ZH : EN;
     }
 
-    /** The words of a key, with {@code {0}}, {@code {1}}, … filled in. */
+    /** Returns the translation of a key, with {@code {0}}, {@code {1}}, … filled in. */
     String say(String key, Object... arguments) {
         String words = this.words.getProperty(key);
         if (words == null) {
@@ -73,7 +76,7 @@ enum Language {
         return arguments.length == 0 ? words : new MessageFormat(words, Locale.ROOT).format(arguments);
     }
 
-    /** A reason with its details. */
+    /** Translates a reason with its details. */
     String say(Reason reason) {
         return reason.render(code -> reasons.getProperty(code.key(), code.english()), say("reason.separator"));
     }

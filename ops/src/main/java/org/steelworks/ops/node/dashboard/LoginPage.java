@@ -2,16 +2,16 @@ package org.steelworks.ops.node.dashboard;
 
 import java.nio.file.Path;
 
-/** Asks for a token. */
+/** The sign-in page, which asks for a token. */
 final class LoginPage {
     private LoginPage() {}
 
     /**
-     * The page.
+     * Renders the page.
      *
-     * @param tokenFile where the first token is
-     * @param next page to go on to
-     * @param refused whether a token was just refused
+     * @param tokenFile the file with the initial token
+     * @param next the page to open after signing in
+     * @param refused whether a token was just rejected
      */
     static String render(Language language, Path tokenFile, String next, boolean refused) {
         Words words = new Words(language);

@@ -17,12 +17,12 @@ import org.steelworks.ops.node.status.WorkerView;
 import org.steelworks.ops.platform.machine.ByteSize;
 import org.steelworks.ops.platform.machine.NodeFigures;
 
-/** Members of the cluster with what their nodes read of their machines. */
+/** The table of cluster members with their resource usage. */
 record MembersSection(Html html, Words words, Sections sections) {
-    /** More than these are shown as one: a row for each would hide the next node. */
+    /** A node with more GPUs than this gets one combined meter, to keep its row short. */
     private static final int DEVICES = 2;
 
-    /** A page of them, with the way to the others. */
+    /** Renders one page of the table, with pagination links. */
     void show(ClusterSnapshot snapshot, PageRequest asked) {
         Map<String, NodeFigures> figures = new HashMap<>();
         snapshot.nodes().forEach(node -> figures.put(node.node(), node));
@@ -141,7 +141,9 @@ record MembersSection(Html html, Words words, Sections sections) {
         return column(all);
     }
 
-    /** Many devices as one: one that idles among busy ones shows by the lower of the two shares. */
+    /**
+     * Combines several GPUs in one meter. It shows the minimum and maximum utilization, so an idle GPU remains visible.
+     */
     private String together(List<NodeFigures.Device> devices) {
         DoubleSummaryStatistics busy =
                 devices.stream().mapToDouble(NodeFigures.Device::busy).summaryStatistics();

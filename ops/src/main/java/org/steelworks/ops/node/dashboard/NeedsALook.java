@@ -4,9 +4,9 @@ import org.steelworks.core.node.ClusterView;
 import org.steelworks.ops.node.status.WorkerView;
 import org.steelworks.ops.platform.health.ActorView;
 
-/** What somebody who sees few of many should see first. */
+/** Selects the members, workers and actors that need attention, so that long tables can list them first. */
 final class NeedsALook {
-    /** More than messages that arrive together: its actor does not keep up. */
+    /** A mailbox this long is more than a burst, and means that the actor is not keeping up. */
     private static final int LONG_MAILBOX = 100;
 
     private NeedsALook() {}

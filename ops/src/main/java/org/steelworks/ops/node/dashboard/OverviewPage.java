@@ -7,7 +7,7 @@ import org.steelworks.ops.node.status.ClusterSnapshot;
 import org.steelworks.ops.node.status.RunEvent;
 import org.steelworks.ops.node.status.WorkerView;
 
-/** The first page: what runs, on what, and what happened lately. */
+/** The home page: alerts, jobs, workers and recent events. */
 final class OverviewPage {
     private static final int WORKERS = 10;
     private static final int EVENTS = 12;

@@ -3,17 +3,17 @@ package org.steelworks.ops.node.dashboard;
 import java.util.List;
 
 /**
- * The rows of a long table that are shown at once.
+ * One page of a long table.
  *
- * @param number from 1
- * @param pages at least 1
- * @param all rows on all pages
+ * @param number the page number, starting at 1
+ * @param pages the number of pages, at least 1
+ * @param all the total number of rows
  */
 record Page<T>(List<T> rows, int number, int pages, int all) {
-    /** About a screen and a half, and small enough to be drawn anew twice a second. */
+    /** Rows per page: about a screen and a half, and few enough to render twice a second. */
     static final int ROWS = 25;
 
-    /** The last page where {@code asked} is behind it. */
+    /** Returns the requested page, or the last page if {@code asked} is too large. */
     static <T> Page<T> of(List<T> all, int asked, int rows) {
         int pages = Math.max(1, (all.size() + rows - 1) / rows);
         int number = Math.min(asked, pages);

@@ -12,24 +12,28 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * What a reader asks a page for, by its query: a text to look for, and which page of each long table. What makes no sense
- * there is passed over.
+ * The query parameters of a page: a search text, and the page number of each long table. Invalid values are ignored.
  */
 record PageRequest(Map<String, String> query) {
     static final PageRequest NOTHING = new PageRequest(Map.of());
 
-    /** What to look for; empty for all. */
+    /** The search text, or empty to show all rows. */
     String text() {
         return query.getOrDefault("q", "").strip();
     }
 
-    /** Which page of a table, from 1. */
+    /** The requested page number of a table, starting at 1. */
     int page(String table) {
         String page = query.getOrDefault(table, "");
         return page.matches("[1-9]\\d{0,5}") ? Integer.parseInt(page) : 1;
     }
 
-    /** Of what has the text in its {@code words}, some of which may be null: the asked page. Of several, {@code first} come first. */
+    /**
+     * Filters rows by the search text, and returns the requested page.
+     *
+     * @param words returns a row's searchable strings, which may include nulls
+     * @param first selects the rows to list first if there is more than one page
+     */
     <T> Page<T> cut(String table, List<T> all, Function<T, Stream<String>> words, Predicate<T> first) {
         String wanted = text().toLowerCase(Locale.ROOT);
         List<T> fitting = all.stream()
@@ -47,7 +51,10 @@ record PageRequest(Map<String, String> query) {
                 Page.ROWS);
     }
 
-    /** Where another page of the table in {@code section} is, with all else as it was asked for. */
+    /**
+     * Returns the link to another page of the table in {@code section}. Keeps the other parameters, except the
+     * language.
+     */
     String address(String table, int page, String section) {
         Map<String, String> next = new TreeMap<>(query);
         next.remove("lang");

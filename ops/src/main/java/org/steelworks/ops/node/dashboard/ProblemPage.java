@@ -2,17 +2,17 @@ package org.steelworks.ops.node.dashboard;
 
 import org.steelworks.ops.node.http.Problem;
 
-/** Says why there is no page. */
+/** The error page. */
 final class ProblemPage {
     private static final int NOT_FOUND = 404;
 
     private ProblemPage() {}
 
     /**
-     * The page.
+     * Renders the page.
      *
-     * @param path that was asked for
-     * @param requestId under which the node's log has more
+     * @param path the requested path
+     * @param requestId the id under which the node's log has details
      */
     static String render(Language language, String path, Problem problem, String requestId) {
         Words words = new Words(language);

@@ -22,13 +22,15 @@ import org.steelworks.ops.node.status.ClusterSnapshot;
 import org.steelworks.ops.node.status.RunEvent;
 import org.steelworks.ops.run.files.ReasonJson;
 
-/** What happened to a run: the newest from the board, what is older from the end of its {@code events.jsonl}. */
+/**
+ * Collects a run's events: recent ones from the status board, and older ones from the tail of its {@code events.jsonl}.
+ */
 final class RunEvents {
     private static final int TAIL_BYTES = 64 << 10;
 
     private RunEvents() {}
 
-    /** Newest first. Blocks on the disk. */
+    /** Returns the events, newest first. Blocks on disk I/O. */
     static List<RunEvent> of(JobView job, ClusterSnapshot snapshot) {
         String id = job.id().value();
         List<RunEvent> events = new ArrayList<>(snapshot.events().stream()
@@ -55,7 +57,7 @@ final class RunEvents {
             String text = new String(bytes, StandardCharsets.UTF_8);
             List<RunEvent> events = new ArrayList<>();
             String[] lines = text.split("\n");
-            // In the middle of a file the first line is half a line, and the last may still be being written.
+            // The first line is partial if reading began in mid-file, and the last may still be being written.
             int whole = text.endsWith("\n") ? lines.length : lines.length - 1;
             for (int i = start > 0 ? 1 : 0; i < whole; i++) {
                 RunEvent event = parse(lines[i], job);
@@ -70,7 +72,7 @@ final class RunEvents {
         }
     }
 
-    /** The event of a line; a line that is none is shown as it is. */
+    /** Parses a line. Returns null for a blank line, and an event with the raw text for a malformed one. */
     private static RunEvent parse(String line, String job) {
         if (line.isBlank()) {
             return null;

@@ -18,14 +18,14 @@ import org.steelworks.ops.run.files.FolderRecipe;
 import org.steelworks.ops.run.files.RunFolder;
 import org.steelworks.ops.run.history.RunComparison;
 
-/** What pages show of related runs, kept between their frequent refreshes. Thread-safe; blocks on the disk. */
+/** Caches fork relations and run comparisons between page refreshes. Thread-safe. Blocks on disk I/O. */
 final class RunFamilies {
 
     private static final Logger LOG = LoggerFactory.getLogger(RunFamilies.class);
     private static final int KEPT_JOBS = 10_000;
     private static final int KEPT_COMPARISONS = 16;
 
-    /** A comparison reads whole ledgers, so it is repeated only after this many times its own duration. */
+    /** A comparison reads whole ledgers, so it stays cached for this multiple of the time that it took. */
     private static final int REST = 20;
 
     private record Compared(RunComparison comparison, long validUntilNs) {}

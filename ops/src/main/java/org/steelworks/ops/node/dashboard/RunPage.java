@@ -20,12 +20,12 @@ import org.steelworks.ops.run.files.Eta;
 import org.steelworks.ops.run.replay.VerifiedPart;
 import org.steelworks.ops.run.scores.ScoreCurve;
 
-/** One run: how far it is, its curves, its generations and recoveries, its workers, what happened. */
+/** The page of one job: progress, curves, generations and recoveries, workers and events. */
 final class RunPage {
     private static final int TURNS_SHOWN = 50;
     private static final int TABLE_ROWS = 40;
 
-    /** What makes or marks a change of generation. */
+    /** The event types that cause or mark a new generation. */
     private static final Set<String> TURNS = Set.of(
             "joined",
             "lost",
@@ -68,8 +68,12 @@ final class RunPage {
     }
 
     /**
-     * The page; {@code events} are the run's, newest first, {@code operators} those of a cleaning, {@code scores} those of its
-     * checkpoints, {@code answers} those that its model wrote and was rewarded for, as {@code asked} for.
+     * Renders the page of a training, preprocessing or pipeline job.
+     *
+     * @param events the run's events, newest first
+     * @param operators the operator counts of a preprocessing job
+     * @param scores the evaluation scores of the run's checkpoints
+     * @param answers the GRPO completions, filtered as {@code asked} specifies
      */
     static String render(
             Language language,
@@ -112,7 +116,11 @@ final class RunPage {
         });
     }
 
-    /** The page of an evaluation; {@code scores} by task and metric, empty before there are any. */
+    /**
+     * Renders the page of an evaluation.
+     *
+     * @param scores the scores by task and metric, or empty if there are none yet
+     */
     static String evaluation(
             Language language,
             JobView job,
@@ -132,7 +140,11 @@ final class RunPage {
         });
     }
 
-    /** The page of a verification; {@code verdicts} so far, in the order of their steps. */
+    /**
+     * Renders the page of a verification.
+     *
+     * @param verdicts the verdicts so far, in step order
+     */
     static String verification(
             Language language,
             JobView job,
@@ -151,7 +163,7 @@ final class RunPage {
         });
     }
 
-    /** What is done of a job's work, and the time left. */
+    /** Renders the tiles for progress and remaining time. */
     private void howFar(String what, String under) {
         html.open("section", "id", "tiles", "data-section", "");
         html.element("h2", words.say("overview.now"), "class", "quiet").open("dl", "class", "tiles");
@@ -376,7 +388,7 @@ final class RunPage {
         chart(field, new LineChart.Curve(title, points, value), decimals, true);
     }
 
-    /** {@code steps}: whether the API has the same curve by that name, for whoever points at a step. */
+    /** @param steps whether the API serves this curve under {@code field}, which enables the readout on hover */
     private void chart(String field, LineChart.Curve curve, int decimals, boolean steps) {
         String title = curve.title();
         List<LineChart.Point> points = curve.points();
@@ -419,7 +431,7 @@ final class RunPage {
         html.close("details").close("section");
     }
 
-    /** Generations and what led to them, oldest first, as a list that is read from left to right. */
+    /** Renders a horizontal timeline of generations and their causes, oldest first. */
     private void timeline() {
         sections.open("timeline", words.say("timeline.title"));
         List<RunEvent> turns =

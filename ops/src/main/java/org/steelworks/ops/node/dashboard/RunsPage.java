@@ -36,7 +36,7 @@ record RunsPage(Html html, Words words, List<JobView> jobs) {
         return job.name().equals(job.id().value()) ? job.name() : job.id() + " · " + job.name();
     }
 
-    /** @param points of each job */
+    /** @param points the step metrics of each job */
     static String render(
             Language language,
             List<JobView> jobs,

@@ -41,7 +41,7 @@ final class SamplesPage {
         });
     }
 
-    /** The form with which a keyboard reaches the page; a pointer clicks the loss curve. */
+    /** Renders the form that opens this page by keyboard. Mouse users can click the loss curve instead. */
     static void form(Html html, Words words, JobView job) {
         html.open("form", "class", "filter samples", "action", "/ui/runs/" + job.id() + "/samples", "method", "get");
         html.open("label").text(words.say("samples.ask") + " ");

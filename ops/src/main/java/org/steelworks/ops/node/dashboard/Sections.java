@@ -26,7 +26,7 @@ record Sections(Html html, Words words) {
         html.close("section");
     }
 
-    /** A page of workers, with the way to the others. */
+    /** Renders one page of workers, with pagination links. */
     void workers(List<WorkerView> all, PageRequest asked) {
         Page<WorkerView> page = asked.cut(
                 "workers",
@@ -39,7 +39,10 @@ record Sections(Html html, Words words) {
         close();
     }
 
-    /** All workers where they are few, else some that most need a look and the way to the page that has all. */
+    /**
+     * Renders all workers if they fit on one page. Otherwise renders {@code some} workers, starting with those that
+     * need attention, and a link to the full list.
+     */
     void glance(List<WorkerView> all, int some) {
         boolean few = all.size() <= Page.ROWS;
         open("workers", words.say("workers.title"));
@@ -58,7 +61,7 @@ record Sections(Html html, Words words) {
                 .rows();
     }
 
-    /** What stands in an empty table. */
+    /** Returns the placeholder text for an empty table. */
     String none(PageRequest asked, String key) {
         return words.say(asked.text().isEmpty() ? key : "filter.none");
     }
@@ -98,7 +101,7 @@ record Sections(Html html, Words words) {
         table.end();
     }
 
-    /** A page of actors, with the way to the others. */
+    /** Renders one page of actors, with pagination links. */
     void actors(List<ActorView> all, PageRequest asked) {
         Page<ActorView> page = asked.cut(
                 "actors",
@@ -136,7 +139,7 @@ record Sections(Html html, Words words) {
         close();
     }
 
-    /** Jobs that a reader wishes to see, with the way to the others. */
+    /** Renders one page of the jobs that match the filter, with pagination links. */
     void jobs(ClusterSnapshot snapshot, PageRequest asked) {
         Page<JobView> page = JobListSection.of(snapshot.jobs(), JobListSection.Wish.of(asked));
         open("jobs", words.say("jobs.title"));
@@ -145,7 +148,7 @@ record Sections(Html html, Words words) {
         close();
     }
 
-    /** The jobs that a pipeline has made of its stages so far. */
+    /** Renders the jobs that a pipeline has created for its stages so far. */
     void stages(ClusterSnapshot snapshot, JobView pipeline) {
         Path dir = Path.of(pipeline.dir());
         open("stages", words.say("stages.title"));
@@ -194,14 +197,18 @@ record Sections(Html html, Words words) {
         table.end();
     }
 
-    /** Time until a job's last step at the present rate; a dash where it is not known. */
+    /** Formats a job's remaining time at the current rate, or a dash if it is unknown. */
     static String left(ClusterSnapshot snapshot, JobView job) {
         RunFacts run = snapshot.runs().get(job.id().value());
         Double seconds = run == null ? null : run.secondsLeft(job);
         return seconds == null ? "–" : Eta.text(seconds);
     }
 
-    /** The way to the other pages of a section's table; {@code key} has its page in the query. */
+    /**
+     * Renders the pagination links of a table.
+     *
+     * @param key the query parameter with the table's page number
+     */
     void pages(Page<?> page, String key, String section, PageRequest asked) {
         if (page.pages() == 1) {
             return;
@@ -230,7 +237,7 @@ record Sections(Html html, Words words) {
         html.close("nav");
     }
 
-    /** What to look for; no section, so that what is typed stays while the page goes on. */
+    /** Renders the job filter. The form is outside any section, so that live updates do not reset the input. */
     void filter(JobListSection.Wish wish) {
         find("/", words.say("filter.text"), wish.text());
         html.open("label").text(words.say("filter.state") + " ");
@@ -249,7 +256,7 @@ record Sections(Html html, Words words) {
         html.element("button", words.say("filter.go"), "type", "submit").close("form");
     }
 
-    /** A form for a text to look for, left open. */
+    /** Opens a form with a search field. The caller closes it. */
     private void find(String path, String label, String text) {
         html.open("form", "class", "filter", "action", path, "method", "get", "role", "search");
         html.open("label").text(label + " ");
@@ -257,13 +264,13 @@ record Sections(Html html, Words words) {
         html.close("label");
     }
 
-    /** Which nodes, workers and actors to look for. */
+    /** Renders the search form for nodes, workers and actors. */
     void filter(PageRequest asked) {
         find("/ui/cluster", words.say("filter.cluster"), asked.text());
         html.element("button", words.say("filter.go"), "type", "submit").close("form");
     }
 
-    /** A page of {@code rows} events, newest first, with the way to the others. */
+    /** Renders one page of {@code rows} events, newest first, with pagination links. */
     void events(List<RunEvent> events, int rows, boolean withJob, PageRequest asked) {
         Page<RunEvent> page = Page.of(events, asked.page("events"), rows);
         open("events", words.say("events.title"));
@@ -304,7 +311,7 @@ record Sections(Html html, Words words) {
                         + (reason.isEmpty() ? "" : " · " + reason);
     }
 
-    /** How far a job is: a bar with its numbers in words. */
+    /** Returns a job's progress bar with its step counts. */
     String done(JobView job) {
         if (job.steps() == 0) {
             return "–";

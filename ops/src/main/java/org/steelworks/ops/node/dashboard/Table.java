@@ -4,8 +4,8 @@ import java.util.List;
 import org.steelworks.core.html.Html;
 
 /**
- * A table with a caption and column headings; cells are finished pieces of HTML. On a narrow screen each row is a block
- * that begins with its heading and its reason.
+ * An HTML table with a caption and column headings. Cells are HTML and are not escaped. On a narrow screen, each row
+ * becomes a block that starts with its heading and its reason.
  */
 final class Table {
     private final Html html;
@@ -16,8 +16,11 @@ final class Table {
     private boolean labelled;
 
     /**
-     * A table; {@code nothing} stands in its only row where it has none. Numeric headings begin with {@code #}, the one of
-     * the column that says why begins with {@code !}.
+     * Opens the table.
+     *
+     * @param headings the column headings. The prefix {@code #} marks a numeric column, and {@code !} marks the reason
+     *     column.
+     * @param nothing the text to show if there are no rows
      */
     Table(Html html, String caption, List<String> headings, String nothing) {
         this.html = html;
@@ -42,13 +45,16 @@ final class Table {
         return heading.startsWith("#") || heading.startsWith("!") ? heading.substring(1) : heading;
     }
 
-    /** Each cell names its column, which on other pages a script does: a narrow screen shows no headings. */
+    /**
+     * Labels each cell with its column, because a narrow screen hides the headings. Otherwise the page's script adds
+     * the labels.
+     */
     Table labelled() {
         labelled = true;
         return this;
     }
 
-    /** A row; cells that begin with {@code #} are numbers. The first one heads the row. */
+    /** Adds a row. The first cell is the row's heading, and the prefix {@code #} marks a numeric cell. */
     void row(String id, String... cells) {
         rows++;
         html.open("tr", "data-row", id);

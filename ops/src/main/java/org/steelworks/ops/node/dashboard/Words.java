@@ -14,7 +14,7 @@ import org.steelworks.ops.node.status.WorkerView;
 import org.steelworks.ops.platform.health.ActorView;
 import org.steelworks.ops.platform.machine.NodeFigures;
 
-/** Small pieces that pages share: states as colour, icon and word; times that the page turns into ages; numbers. */
+/** Formats the localized fragments that pages share: state badges, reasons, timestamps and numbers. */
 record Words(Language language) {
     private static final DateTimeFormatter TIME =
             DateTimeFormatter.ofPattern("yyyy-MM-dd HH:mm:ss 'UTC'").withZone(ZoneOffset.UTC);
@@ -27,7 +27,7 @@ record Words(Language language) {
         return language.attention();
     }
 
-    /** A reason as a sentence, with its details behind a toggle. Text without a code is marked as English. */
+    /** Renders a reason as a sentence with collapsible details. Text without a code is marked as English. */
     String reason(Reason reason) {
         Html html = new Html().piece(sentence(reason.summary()));
         List<Reason> details = reason.allDetails();
@@ -97,12 +97,12 @@ record Words(Language language) {
         };
     }
 
-    /** Whether an answer is right. */
+    /** Returns the badge for a correct or wrong answer. */
     String verdict(boolean right) {
         return right ? badge("good", "✓", "verdict.right") : badge("bad", "✕", "verdict.wrong");
     }
 
-    /** What became of an answer that is rewarded. */
+    /** Returns the badge for the verdict of a GRPO completion. */
     String verdict(String key) {
         return switch (key) {
             case "right" -> verdict(true);
@@ -135,12 +135,12 @@ record Words(Language language) {
         };
     }
 
-    /** Says how many need a look; nothing where none does. */
+    /** Returns a badge with the number of rows that need attention, or an empty string for 0. */
     String look(long count) {
         return count == 0 ? "" : badgeOf("bad", "✕", say("cluster.look", count(count)));
     }
 
-    /** Says that a node's program is not that of the control node. */
+    /** Returns the badge for a node whose build differs from the control node's. */
     String otherBuild() {
         return badge("busy", "◑", "node.other_build");
     }
@@ -155,7 +155,7 @@ record Words(Language language) {
                         .toString();
     }
 
-    /** Colour, icon and word of an event; a type without words of its own is shown as it is. */
+    /** Returns the badge for an event type. A type without a translation is shown verbatim. */
     String event(String type) {
         String tone =
                 switch (type) {
@@ -227,7 +227,7 @@ record Words(Language language) {
                 .toString();
     }
 
-    /** A moment that the page shows as an age and its tooltip as a time; a dash for 0. */
+    /** Renders a timestamp that the page displays as an age, with the exact time as a tooltip. Returns a dash for 0. */
     String age(long ms) {
         if (ms == 0) {
             return "–";
@@ -238,12 +238,12 @@ record Words(Language language) {
                 .toString();
     }
 
-    /** How full something is: a bar, red where there is hardly room, and the numbers in words. */
+    /** Renders a labelled capacity bar, which turns red when nearly full. */
     static String full(double share, String text) {
         return meter(share, text, share >= 0.95 ? "bad" : share >= 0.8 ? "busy" : "good");
     }
 
-    /** How busy something is, which is no fault: a bar, and the numbers in words. */
+    /** Renders a labelled utilization bar. It has no warning colour, because high utilization is not a problem. */
     static String busy(double share, String text) {
         return meter(share, text, "good");
     }
@@ -265,12 +265,12 @@ record Words(Language language) {
                 .toString();
     }
 
-    /** A number with thin groups, such as 1 070 000. */
+    /** Formats a number with narrow spaces as thousands separators, such as 1 070 000. */
     static String count(long value) {
         return String.format(Locale.ROOT, "%,d", value).replace(',', '\u202f');
     }
 
-    /** A number with so many decimals, and thin groups; a dash for null and what is not finite. */
+    /** Formats a number with fixed decimals and thousands separators. Returns a dash if it is null or not finite. */
     static String number(Double value, int decimals) {
         return value == null || !Double.isFinite(value)
                 ? "–"

@@ -9,7 +9,7 @@ import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.apache.pekko.http.javadsl.model.MediaTypes;
 import org.apache.pekko.http.javadsl.model.headers.RawHeader;
 
-/** Answers with the headers that every answer of their kind carries. */
+/** Builds HTTP responses with the standard headers. */
 public final class Answers {
     private static final ContentType PROBLEM = MediaTypes.applicationWithFixedCharset(
                     "problem+json", org.apache.pekko.http.javadsl.model.HttpCharsets.UTF_8)
@@ -17,17 +17,15 @@ public final class Answers {
 
     private Answers() {}
 
-    /** JSON with a status. */
     public static HttpResponse json(int status, JsonNode body) {
         return bytes(status, ContentTypes.APPLICATION_JSON, body.toString().getBytes(StandardCharsets.UTF_8));
     }
 
-    /** Plain text. */
     public static HttpResponse text(int status, String body) {
         return bytes(status, ContentTypes.TEXT_PLAIN_UTF8, body.getBytes(StandardCharsets.UTF_8));
     }
 
-    /** Any bytes, not to be kept by browsers. */
+    /** Builds a response that browsers must not cache. */
     public static HttpResponse bytes(int status, ContentType type, byte[] body) {
         return HttpResponse.create()
                 .withStatus(status)

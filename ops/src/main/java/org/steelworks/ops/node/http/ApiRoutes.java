@@ -26,25 +26,25 @@ import org.steelworks.ops.node.status.ClusterStateSource;
 import org.steelworks.ops.transfer.upload.Uploads;
 
 /**
- * The API under {@code /api/v1}, and what probes and scrapers ask. {@code openapi.json} describes exactly these routes; a
- * test compares both.
+ * The API under {@code /api/v1}, and the health and metrics endpoints. A test checks that {@code openapi.json}
+ * describes exactly these routes.
  */
 public final class ApiRoutes {
     private final List<Endpoint> endpoints = new ArrayList<>();
     private final ClusterStateSource state;
     private final Meters meters;
     private final HistoryRoutes history;
-    /** Pages that are open somewhere. */
+    /** The number of open dashboard pages. */
     private final AtomicInteger pages = new AtomicInteger();
 
     /**
-     * What the API serves.
+     * Creates the routes.
      *
      * @param scheduler the job scheduler or its proxy
-     * @param nodeDir against which relative paths of recipes that come as text are resolved
-     * @param curves shared with the dashboard
-     * @param check of recipes that are submitted
-     * @param access limits the tokens below the role admin
+     * @param nodeDir the folder against which relative paths of inline recipes are resolved
+     * @param curves the metrics cache shared with the dashboard
+     * @param check checks the files of submitted recipes
+     * @param access restricts non-admin tokens
      */
     public ApiRoutes(
             ActorSystem<?> system,
@@ -87,12 +87,11 @@ public final class ApiRoutes {
                 call -> ready(() -> jobs.ask(replyTo -> new JobScheduler.ListJobs(null, 1, replyTo)))));
     }
 
-    /** All routes of the API. */
     public List<Endpoint> endpoints() {
         return List.copyOf(endpoints);
     }
 
-    /** The dashboard shows the samples of a step under the same rules. */
+    /** Exposed so that the dashboard applies the same access rules to a step's samples. */
     public HistoryRoutes history() {
         return history;
     }

@@ -20,9 +20,8 @@ import org.slf4j.LoggerFactory;
 import org.steelworks.core.io.Daemons;
 
 /**
- * Who asked this node to change something, and what it answered: a line of JSON each in {@code audit.jsonl}. A file that has grown too
- * large becomes {@code audit.1.jsonl}, and that one {@code audit.2.jsonl}. Whoever asks does not wait for the disk, unless very many
- * lines wait for it already.
+ * Records the caller and response status of every modifying request as a line in {@code audit.jsonl}. Large files are
+ * rotated to {@code audit.1.jsonl}, {@code audit.2.jsonl} and so on. Writes are asynchronous unless the queue is full.
  */
 public final class AuditLog implements Closeable {
     private static final Logger LOG = LoggerFactory.getLogger(AuditLog.class);
@@ -58,9 +57,9 @@ public final class AuditLog implements Closeable {
     }
 
     /**
-     * Notes a request.
+     * Records a request.
      *
-     * @param who null where the request had no valid token
+     * @param who the caller, or null if the request had no valid token
      */
     void add(Tokens.Principal who, String method, String path, int status, String requestId) {
         ObjectNode line = JsonNodeFactory.instance.objectNode();
@@ -84,7 +83,7 @@ public final class AuditLog implements Closeable {
             Files.writeString(file, line, StandardCharsets.UTF_8, StandardOpenOption.CREATE, StandardOpenOption.APPEND);
             refused = false;
         } catch (IOException e) {
-            // the log of the node has the line in any case
+            // Report a lasting failure only once. Router also writes most authorized changes to the node's log.
             if (!refused) {
                 LOG.error("{} cannot be written: {}", file, e.toString());
             }
@@ -96,7 +95,7 @@ public final class AuditLog implements Closeable {
         return dir.resolve(NAME + (number == 0 ? "" : "." + number) + ENDING);
     }
 
-    /** Writes what waits. */
+    /** Waits up to 2 s for queued entries to be written. */
     @Override
     public void close() {
         writer.shutdown();

@@ -12,12 +12,12 @@ import org.apache.pekko.http.javadsl.model.headers.TimeoutAccess;
 import org.steelworks.core.id.JobId;
 
 /**
- * One request on its way through a handler.
+ * A request as a handler receives it.
  *
- * @param params values of the path's {@code {name}} parts
- * @param query parameters; the first of a name counts
- * @param principal who asks; null for public endpoints
- * @param body the whole body of writing requests, empty for others and for streamed endpoints
+ * @param params the values of the path's {@code {name}} parameters
+ * @param query the query parameters, with the first value of each name
+ * @param principal the caller, or null for public endpoints
+ * @param body the whole body, or empty for GET requests and streamed endpoints
  */
 public record Call(
         HttpRequest request,
@@ -54,7 +54,7 @@ public record Call(
         return Optional.empty();
     }
 
-    /** A whole number of the query, in a range; {@code fallback} where absent. */
+    /** Returns an integer query parameter after checking its range, or {@code fallback} if it is absent. */
     public long number(String name, long fallback, long min, long max) {
         String text = query.get(name);
         if (text == null) {
@@ -76,7 +76,7 @@ public record Call(
                 "the query parameter " + name + " is '" + text + "'", "Give a whole number from " + min + " to " + max);
     }
 
-    /** Replaces the server's limit on the time until the response. */
+    /** Overrides the server's response timeout for this request. */
     void allow(Duration time) {
         request.getHeader(TimeoutAccess.class).ifPresent(limit -> limit.timeoutAccess()
                 .updateTimeout(scala.concurrent.duration.Duration.create(time.toSeconds(), TimeUnit.SECONDS)));

@@ -15,11 +15,11 @@ import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.steelworks.core.job.JobAnswer;
 import org.steelworks.core.job.JobScheduler;
 
-/** Changes of the data of jobs: add shards, give the sets other weights, ask how a change stands. */
+/** Routes that change a job's data: add shards, reweight the shard sets, and poll the status of a change. */
 final class DataRoutes {
     private static final String JOB = "/api/v1/jobs/{id}";
     private static final String WEIGHTS = "Send {\"weights\": {\"0\": 1, \"/absolute/path/of/a/set\": 2.5}}";
-    /** Shards that are added, or that a run begins with, are read in full before the answer. */
+    /** The timeout is long because added shards, and a run's initial shards, are read in full before the response. */
     private static final Duration READING = Duration.ofHours(2);
 
     private final JobClient jobs;

@@ -46,7 +46,7 @@ public final class DownloadRoute {
     private static final int NOTE_CHARACTERS = 600;
     private static final Duration OPEN_WITHIN = Duration.ofSeconds(8);
     private static final long FIRST_BLOCK_WITHIN_S = 3;
-    /** After this the connection is closed, and the client resumes. */
+    /** The timeout for reading a block. When it expires, the connection is closed and the client resumes. */
     private static final Duration BLOCK_WITHIN = Duration.ofSeconds(30);
 
     private final ActorSystem<?> system;

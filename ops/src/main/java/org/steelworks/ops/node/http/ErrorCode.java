@@ -38,12 +38,12 @@ public enum ErrorCode {
         this.title = title;
     }
 
-    /** {@code STEEL-nnnn}. */
+    /** The code in the form {@code STEEL-nnnn}. */
     public String number() {
         return number;
     }
 
-    /** The problem with what happened and what to do. */
+    /** Creates a problem with this code, a description and a remedy. */
     public Problem problem(String detail, String hint) {
         return new Problem(status, number, title, detail, hint);
     }

@@ -18,8 +18,8 @@ import org.apache.pekko.util.ByteString;
 import org.steelworks.ops.node.status.StatusChange;
 
 /**
- * Server-sent events: each with an id that a reader names in {@code Last-Event-ID} to go on behind it, and a comment
- * line every 15 s so that neither side takes silence for death.
+ * Server-sent events. Each event has an id, which a client sends in {@code Last-Event-ID} to resume after it. A comment
+ * line every 15 s keeps an idle connection open.
  */
 final class EventStream {
     static final Duration HEARTBEAT = Duration.ofSeconds(15);
@@ -32,7 +32,7 @@ final class EventStream {
     private static final ByteString OPENING = ByteString.fromString("retry: 1000\n\n");
     private static final ContentType TYPE = MediaTypes.TEXT_EVENT_STREAM.toContentType();
 
-    /** All that ends a line for a reader of events; a lone carriage return does, too. */
+    /** The line terminators of server-sent events, which include a lone carriage return. */
     private static final Pattern LINE_END = Pattern.compile("\r\n|\r|\n");
 
     /** One event; {@code data} may have several lines. */
@@ -54,7 +54,8 @@ final class EventStream {
                 .concat(events.map(Event::bytes))
                 .recover(BufferOverflowException.class, () -> TOO_SLOW)
                 .keepAlive(HEARTBEAT, () -> BEAT);
-        // closed at its end: a reader that does not even read that is cut off after steel.http.idle-timeout
+        // The connection closes when the stream ends. A client that stops reading is disconnected after
+        // steel.http.idle-timeout.
         return HttpResponse.create()
                 .withEntity(HttpEntities.createChunked(TYPE, bytes))
                 .addHeader(Connection.create("close"))
@@ -62,11 +63,14 @@ final class EventStream {
     }
 
     /**
-     * For readers who read everything again at a change: one event for all changes within {@code every}, without data. The
-     * more of them there are, the less often each is told, so that all of them together read {@link #READS_PER_SECOND} times
-     * a second at most: what they read is made on a machine that may train. One who does not read holds one event.
+     * Merges all changes within {@code every} into one event without data, for clients that reload everything on a
+     * change.
      *
-     * @param readers how many there are now
+     * <p>The interval grows with the number of clients, so that together they reload at most {@link #READS_PER_SECOND}
+     * times a second. This limits the load on a machine that may also be training. At most one event is buffered for a
+     * stalled client.
+     *
+     * @param readers the shared count of connected clients
      */
     static Source<Event, NotUsed> merged(Source<StatusChange, NotUsed> changes, Duration every, AtomicInteger readers) {
         int millis = Math.toIntExact(every.toMillis());
@@ -80,12 +84,12 @@ final class EventStream {
                 });
     }
 
-    /** Milliseconds between two events for one of so many readers. */
+    /** Returns the interval between one client's events in milliseconds, given the number of clients. */
     static int pause(int asked, int readers) {
         return Math.max(asked, readers * 1000 / READS_PER_SECOND);
     }
 
-    /** The id behind which a reader goes on, {@code fallback} where it names none. */
+    /** Returns the id after which the client resumes, or {@code fallback} if it sent no valid id. */
     static long after(Call call, long fallback) {
         return call.header("Last-Event-ID")
                 .filter(text -> text.matches("[0-9]{1,18}"))

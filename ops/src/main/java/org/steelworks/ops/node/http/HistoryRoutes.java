@@ -24,7 +24,7 @@ import org.steelworks.ops.run.history.Sample;
 /** Forks of a training job, and the samples of its steps. */
 public final class HistoryRoutes {
 
-    /** Samples of one answer. Each may be in another shard, which is read in full. */
+    /** The number of samples per response. Each may be in a different shard, which is read in full. */
     public static final int PAGE = 16;
 
     private static final Set<String> FIELDS = Set.of("at", "set", "skip", "cooldown", "dir", "name", "priority");
@@ -36,11 +36,11 @@ public final class HistoryRoutes {
     private final ChildTasks tasks;
 
     /**
-     * Some samples of a step.
+     * One page of a step's samples.
      *
-     * @param offset of the first one in the step
-     * @param total samples of the step
-     * @param lastStep of the run's ledger
+     * @param offset the index of the first sample within the step
+     * @param total the number of samples in the step
+     * @param lastStep the last step in the run's ledger
      */
     public record Samples(JobView job, long step, int offset, int total, long lastStep, List<Sample> samples) {}
 

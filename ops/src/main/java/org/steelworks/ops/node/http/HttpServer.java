@@ -28,12 +28,12 @@ public final class HttpServer {
     private static final Duration CLOSE_AFTER = Duration.ofSeconds(2);
 
     /**
-     * How long a connection whose request was given up stays open for the answer that says why. Pekko's 0.1 s are too short on
-     * a busy machine.
+     * How long a connection stays open to send the error response after its request was cancelled. Pekko's default of
+     * 0.1 s is too short on a busy machine.
      */
     private static final FiniteDuration ANSWER_WITHIN = FiniteDuration.apply(5, TimeUnit.SECONDS);
 
-    /** The kernel keeps so much for somebody who does not read, instead of megabytes. */
+    /** Limits the kernel's buffer for a stalled client, which could otherwise grow to megabytes. */
     private static final int SEND_BUFFER = 256 << 10;
 
     private final ServerBinding binding;
@@ -44,13 +44,15 @@ public final class HttpServer {
         this.settings = settings;
     }
 
-    /** A header that cannot be read stays out of the log: it may hold somebody's key or token. */
+    /** Returns server settings that do not log malformed headers, which may contain a key or token. */
     public static ServerSettings discreet(ActorSystem<?> system) {
         ServerSettings server = ServerSettings.create(system.classicSystem());
         return server.withParserSettings(server.getParserSettings().withIllegalHeaderWarnings(false));
     }
 
-    /** Binds; fails with the address in the message where that is not to be had. It ends with the actor system. */
+    /**
+     * Starts a server that stops with the actor system. If the address cannot be bound, the failure's message names it.
+     */
     public static CompletionStage<HttpServer> bind(
             ActorSystem<?> system,
             HttpSettings settings,
@@ -90,10 +92,10 @@ public final class HttpServer {
         }
     }
 
-    /** Such as {@code http://127.0.0.1:7600}. */
+    /** Returns the base URL, such as {@code http://127.0.0.1:7600}. */
     public String url() {
         InetSocketAddress address = binding.localAddress();
-        // a certificate is for the host as it was given
+        // With TLS, use the configured host, because the certificate is issued for it.
         return settings.tls().isPresent()
                 ? "https://" + settings.host() + ":" + address.getPort()
                 : "http://" + address.getHostString() + ":" + address.getPort();

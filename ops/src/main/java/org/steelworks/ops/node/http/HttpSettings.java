@@ -16,11 +16,11 @@ import javax.net.ssl.SSLContext;
 import org.steelworks.core.node.NodeSettings;
 
 /**
- * Deployment of the HTTP server ({@code steel.http}).
+ * The settings of an HTTP server ({@code steel.http}).
  *
- * @param bind the local address that it listens at
- * @param sharesPort whether the two servers listen at overlapping addresses
- * @param tls empty: plain HTTP, which only a loopback address may speak
+ * @param bind the local address to listen on
+ * @param sharesPort whether the HTTP and HTTPS servers listen on overlapping addresses
+ * @param tls the TLS context, or empty for plain HTTP, which is allowed only on a loopback address
  */
 public record HttpSettings(
         String host,
@@ -53,7 +53,7 @@ public record HttpSettings(
     }
 
     /**
-     * The second server, at {@code steel.http.tls.host}; empty where there is none.
+     * Reads the settings of the second server, at {@code steel.http.tls.host}. Returns empty if that is not set.
      *
      * @throws IllegalArgumentException naming the key, its value and what is allowed
      */
@@ -109,7 +109,6 @@ public record HttpSettings(
         return value;
     }
 
-    /** Whether only the own machine reaches an address. */
     public static boolean isLoopback(String host) {
         try {
             return InetAddress.getByName(host).isLoopbackAddress();
@@ -127,10 +126,10 @@ public record HttpSettings(
     }
 
     /**
-     * TLS with the key of a PKCS12 file.
+     * Creates a TLS context from a PKCS12 file.
      *
-     * @param setting that names the file, for messages
-     * @throws IllegalArgumentException where it cannot be used
+     * @param setting the name of the file's setting, for error messages
+     * @throws IllegalArgumentException if the file cannot be used
      */
     public static SSLContext tls(Path keyStore, Path passwordFile, String setting) {
         try (InputStream in = Files.newInputStream(keyStore)) {

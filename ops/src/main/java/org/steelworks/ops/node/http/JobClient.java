@@ -20,7 +20,10 @@ import org.steelworks.core.job.JobScheduler;
 import org.steelworks.core.job.JobView;
 import org.steelworks.ops.node.status.ClusterStateSource;
 
-/** Asks the job scheduler, wherever it is; refusals become problems. While it is silent, jobs are read as this node last heard of them. */
+/**
+ * Sends requests to the job scheduler on any node, and converts refusals into problems. If the scheduler does not
+ * respond, reads fall back to this node's last known state of the jobs.
+ */
 record JobClient(ActorRef<JobScheduler.Command> scheduler, ActorSystem<?> system, ClusterStateSource state) {
     static final int MAX_PAGE = 200;
 
@@ -31,7 +34,7 @@ record JobClient(ActorRef<JobScheduler.Command> scheduler, ActorSystem<?> system
         return ask(command, PATIENCE);
     }
 
-    /** The same where the answer may take longer. */
+    /** Sends a request with a custom timeout. */
     CompletionStage<JobAnswer> ask(Function<ActorRef<JobAnswer>, JobScheduler.Command> command, Duration patience) {
         return orProblem(sent(command, patience));
     }
@@ -71,8 +74,6 @@ record JobClient(ActorRef<JobScheduler.Command> scheduler, ActorSystem<?> system
                 .thenApply(answer -> ((JobAnswer.Found) answer).job());
     }
 
-    /** @param after null for the first page */
-
     /** All jobs, oldest first. */
     CompletionStage<List<JobView>> all() {
         return all(null, new ArrayList<>());
@@ -85,12 +86,16 @@ record JobClient(ActorRef<JobScheduler.Command> scheduler, ActorSystem<?> system
         });
     }
 
+    /** @param after the last job of the previous page, or null for the first page */
     CompletionStage<JobAnswer.Listed> page(JobId after, int limit) {
         return read(replyTo -> new JobScheduler.ListJobs(after, limit, replyTo), known -> page(known, after, limit))
                 .thenApply(JobAnswer.Listed.class::cast);
     }
 
-    /** Empty where this node cannot tell: one that has heard of no job may just have started. */
+    /**
+     * Builds a page from the last known jobs. Returns empty if {@code after} is unknown, or if no job is known, because
+     * the node may have just started.
+     */
     private static Optional<JobAnswer> page(List<JobView> known, JobId after, int limit) {
         int from = after == null ? 0 : known.stream().map(JobView::id).toList().indexOf(after) + 1;
         if (known.isEmpty() || (after != null && from == 0)) {
@@ -116,9 +121,9 @@ record JobClient(ActorRef<JobScheduler.Command> scheduler, ActorSystem<?> system
     }
 
     /**
-     * The answer to {@link JobScheduler.Recall}; empty if the submit has no key or its key is new.
+     * Returns the reply to {@link JobScheduler.Recall}, or empty if the submission has no key or a new one.
      *
-     * @param key that of the submit, or null
+     * @param key the submission's idempotency key, or null
      */
     CompletionStage<Optional<JobAnswer>> recall(String key, Function<ActorRef<JobAnswer>, JobScheduler.Submit> submit) {
         if (key == null) {

@@ -17,7 +17,7 @@ import org.steelworks.core.id.JobId;
 import org.steelworks.core.job.JobState;
 import org.steelworks.core.job.JobView;
 
-/** Jobs, a page at a time: in order of submission or newest first, all of them or those in some states. */
+/** Lists jobs with pagination, oldest or newest first, and optionally filtered by state. */
 record JobList(JobClient jobs) {
     private static final String JOBS = "/api/v1/jobs";
 
@@ -38,7 +38,7 @@ record JobList(JobClient jobs) {
         boolean newest = order.equals("newest");
         Set<JobState> states = states(named);
         String same = "limit=" + limit + (newest ? "&order=newest" : "") + (named == null ? "" : "&state=" + named);
-        // the scheduler goes on behind jobs that it has: one may have been deleted since
+        // The scheduler can only continue after an existing job, and the cursor's job may have been deleted.
         CompletionStage<Boolean> plain = named != null || newest
                 ? CompletableFuture.completedFuture(false)
                 : behind == null
@@ -66,7 +66,7 @@ record JobList(JobClient jobs) {
         return answer(shown, next, query);
     }
 
-    /** Ids end with a number that counts submits; 0 where one does not. */
+    /** Returns the submission number at the end of an id, or 0 if there is none. */
     private static long number(JobId id) {
         String digits = id.value().substring(id.value().lastIndexOf('-') + 1);
         return digits.matches("[0-9]{1,18}") ? Long.parseLong(digits) : 0;

@@ -20,7 +20,7 @@ import org.steelworks.ops.jobs.eval.EvalScores;
 import org.steelworks.ops.jobs.eval.VerifyFolder;
 import org.steelworks.ops.run.replay.VerifiedPart;
 
-/** Jobs: submit, list, look at, stop, resume, scale, change the priority, delete. */
+/** Routes that submit, list, get, stop, resume, scale, reprioritize and delete jobs. */
 record JobRoutes(JobClient jobs, SubmitRoute submit, Confinement confinement, Executor blocking) {
     private static final Logger LOG = LoggerFactory.getLogger(JobRoutes.class);
     private static final String JOBS = "/api/v1/jobs";
@@ -42,7 +42,7 @@ record JobRoutes(JobClient jobs, SubmitRoute submit, Confinement confinement, Ex
                 .thenApplyAsync(job -> Answers.json(200, verified(job, scored(job, StatusJson.job(job)))), blocking);
     }
 
-    /** With the scores of an evaluation that has some; results that are being written just now are there the next time. */
+    /** Adds an evaluation's scores, if any. Results that are still being written appear in a later response. */
     private static ObjectNode scored(JobView job, ObjectNode answer) {
         if (RunKind.ofJob(job.kind()) == RunKind.EVAL) {
             try {
@@ -56,7 +56,7 @@ record JobRoutes(JobClient jobs, SubmitRoute submit, Confinement confinement, Ex
         return answer;
     }
 
-    /** With the verdicts of a verification, so far as it has some. */
+    /** Adds a verification's verdicts so far. */
     private static ObjectNode verified(JobView job, ObjectNode answer) {
         if (RunKind.ofJob(job.kind()) == RunKind.VERIFY) {
             ArrayNode verdicts = answer.putArray("verdicts");

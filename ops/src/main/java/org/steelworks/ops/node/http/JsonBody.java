@@ -8,7 +8,7 @@ import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.Set;
 
-/** The body of a request, a JSON object. What is wrong with it is refused with the field's name. */
+/** A request body that is a JSON object. Validation errors name the offending field. */
 record JsonBody(JsonNode object) {
 
     static JsonBody of(Call call) {
@@ -23,12 +23,12 @@ record JsonBody(JsonNode object) {
         throw malformed("the body is not a JSON object", "Send a JSON object");
     }
 
-    /** The same for a request that may come without one. */
+    /** Parses an optional body. An absent body becomes an empty object. */
     static JsonBody orEmpty(Call call) {
         return call.body().length == 0 ? new JsonBody(JSON.createObjectNode()) : of(call);
     }
 
-    /** Refuses fields that nobody reads. */
+    /** Rejects unknown fields. */
     JsonBody only(Set<String> known) {
         object.fieldNames().forEachRemaining(field -> {
             if (!known.contains(field)) {
@@ -42,7 +42,7 @@ record JsonBody(JsonNode object) {
         return object.path(field);
     }
 
-    /** A text, null where it is absent. */
+    /** Returns a string field, or null if it is absent. */
     String text(String field) {
         JsonNode value = object.path(field);
         if (value.isMissingNode() || value.isNull()) {
@@ -54,7 +54,7 @@ record JsonBody(JsonNode object) {
         return value.textValue();
     }
 
-    /** A whole number, {@code fallback} where it is absent. */
+    /** Returns an integer field, or {@code fallback} if it is absent. */
     int integer(String field, int fallback) {
         JsonNode value = object.path(field);
         if (value.isMissingNode() || value.isNull()) {
@@ -66,7 +66,7 @@ record JsonBody(JsonNode object) {
         return value.intValue();
     }
 
-    /** A whole number that must be there. */
+    /** Returns a required integer field. */
     int integer(String field) {
         if (!object.path(field).isInt()) {
             throw malformed("the field " + field + " is missing or not a whole number", "Send {\"" + field + "\": 2}");
@@ -74,7 +74,7 @@ record JsonBody(JsonNode object) {
         return object.path(field).intValue();
     }
 
-    /** True or false, {@code fallback} where it is absent; null: it must be there. */
+    /** Returns a boolean field, or {@code fallback} if it is absent. A null fallback makes the field required. */
     boolean flag(String field, Boolean fallback) {
         JsonNode value = object.path(field);
         if (fallback != null && (value.isMissingNode() || value.isNull())) {
@@ -87,7 +87,7 @@ record JsonBody(JsonNode object) {
         return value.booleanValue();
     }
 
-    /** An absolute path. */
+    /** Parses and normalizes a path, which must be absolute. */
     static Path absolute(String text) {
         try {
             Path path = Path.of(text);

@@ -8,8 +8,9 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * A path with parts in braces, such as {@code /api/v1/jobs/{id}}. A part takes names of this project only, and nothing
- * that could walk through folders. {@code {worker}} takes the id of a worker, whose slash may be escaped or not.
+ * A path with parameters in braces, such as {@code /api/v1/jobs/{id}}. A parameter matches only lowercase letters,
+ * digits and hyphens, which rules out path traversal. {@code {worker}} matches a worker id, with an escaped or plain
+ * slash.
  */
 final class PathTemplate {
     private static final Pattern PART = Pattern.compile("\\{([a-z]+)}");
@@ -33,7 +34,7 @@ final class PathTemplate {
                 regex.append(Pattern.quote(template.substring(from))).toString());
     }
 
-    /** What the parts stand for, or null where the path is another one. */
+    /** Returns the parameter values, or null if the path does not match. */
     Map<String, String> match(String path) {
         Matcher matcher = pattern.matcher(path);
         if (!matcher.matches()) {

@@ -7,16 +7,16 @@ import org.apache.pekko.http.javadsl.model.HttpHeader;
 import org.steelworks.core.job.JobAnswer;
 
 /**
- * An error answer, {@code application/problem+json} (RFC 9457).
+ * An error response in the format {@code application/problem+json} (RFC 9457).
  *
- * @param status of HTTP
- * @param code {@code STEEL-nnnn}
- * @param title of all errors with this code
- * @param detail what, where and why
- * @param hint what to do
+ * @param status the HTTP status
+ * @param code the error code, {@code STEEL-nnnn}
+ * @param title the summary shared by all errors with this code
+ * @param detail the description and cause of this error
+ * @param hint how to fix it
  */
 public record Problem(int status, String code, String title, String detail, String hint) {
-    /** The problem behind a refusal of the job scheduler. */
+    /** Converts a refusal of the job scheduler. */
     static Problem of(JobAnswer.Refused refused) {
         int status =
                 switch (refused.cause()) {
@@ -55,9 +55,9 @@ public record Problem(int status, String code, String title, String detail, Stri
     }
 
     /**
-     * This problem as an exception for handlers.
+     * Wraps this problem in an exception for a handler to throw.
      *
-     * @param headers that its answer has besides those of every answer
+     * @param headers additional response headers
      */
     public ProblemException exception(HttpHeader... headers) {
         return new ProblemException(this, List.of(headers));

@@ -3,7 +3,7 @@ package org.steelworks.ops.node.http;
 import java.util.List;
 import org.apache.pekko.http.javadsl.model.HttpHeader;
 
-/** Ends a handler with an error answer. */
+/** Thrown by a handler to send an error response. */
 public final class ProblemException extends RuntimeException {
     private final transient Problem problem;
     private final transient List<HttpHeader> headers;

@@ -5,14 +5,14 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 
-/** Looks for the files that a recipe names, before a job is made of it. Waits for disks. */
+/** Checks the files that a recipe references before a job is created. Blocks on disk I/O. */
 @FunctionalInterface
 public interface RecipeCheck {
     /**
-     * What was found, a sentence each.
+     * The result of a check.
      *
-     * @param missing no job could go on without it
-     * @param unchecked is not on this node; another one may have it
+     * @param missing a message for each missing file without which the job cannot run
+     * @param unchecked a message for each file that is not on this node, but may be on another
      * @param examples the files and fields of each fine-tuning stage
      */
     record Found(List<String> missing, List<String> unchecked, List<JsonNode> examples) {
@@ -28,11 +28,11 @@ public interface RecipeCheck {
     }
 
     /**
-     * Looks.
+     * Runs the check.
      *
-     * @param recipe text; one that cannot be read is left to the job scheduler, which says why
-     * @param name what messages call it
-     * @param folder against which relative paths are resolved
+     * @param recipe the recipe's text. Parse errors are left for the job scheduler to report.
+     * @param name the recipe's name in messages
+     * @param folder the folder against which relative paths are resolved
      * @param confined whether the node's hub token must not be used
      * @throws IOException if a file exceeds a limit of the process that reads it
      */

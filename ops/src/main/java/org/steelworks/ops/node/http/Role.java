@@ -2,7 +2,7 @@ package org.steelworks.ops.node.http;
 
 import java.util.Locale;
 
-/** What a token allows; each role includes the ones before it. */
+/** A token's permission level. Each role includes the preceding ones. */
 public enum Role {
     /** Read everything. */
     VIEWER,
@@ -18,7 +18,7 @@ public enum Role {
         return compareTo(needed) >= 0;
     }
 
-    /** The word in files and answers. */
+    /** The role's name in files and responses. */
     public String word() {
         return name().toLowerCase(Locale.ROOT);
     }

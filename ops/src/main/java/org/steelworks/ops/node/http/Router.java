@@ -27,11 +27,12 @@ import org.slf4j.LoggerFactory;
 import org.steelworks.core.io.Futures;
 
 /**
- * Finds the endpoint of a request, checks who asks, reads the body within bounds, and turns every failure into a problem
- * answer. Requests that change something need a bearer token; pages and reading requests also take the page cookie.
+ * Routes a request to its endpoint, authorizes the caller, reads the body within size and time limits, and converts
+ * every failure into a problem response. Modifying requests need a bearer token. Pages and other reads also accept the
+ * dashboard's cookie.
  */
 public final class Router {
-    /** The cookie for pages. */
+    /** The name of the dashboard's sign-in cookie. */
     public static final String COOKIE = "steel_page";
 
     private static final Logger LOG = LoggerFactory.getLogger(Router.class);
@@ -52,17 +53,17 @@ public final class Router {
 
     private record Route(Endpoint endpoint, PathTemplate path) {}
 
-    /** What a browser gets in place of a page that it cannot have; empty for requests that are no page's. */
+    /** Renders an HTML error page for a failed page request. Returns empty for other requests. */
     @FunctionalInterface
     public interface ProblemPages {
         Optional<HttpResponse> forRequest(HttpRequest request, Problem problem, String requestId);
     }
 
     /**
-     * A router.
+     * Creates a router.
      *
-     * @param audit hears of every request that may change something
-     * @param requestPrefix of the ids of requests that bring none, different for each start of the server
+     * @param audit records every modifying request
+     * @param requestPrefix the prefix of generated request ids, which differs for each server start
      */
     public Router(
             List<Endpoint> endpoints,
@@ -84,12 +85,11 @@ public final class Router {
         this.requestPrefix = requestPrefix;
     }
 
-    /** All routes. */
     public List<Endpoint> endpoints() {
         return endpoints;
     }
 
-    /** Answers a request; never fails. */
+    /** Handles a request. The result never completes exceptionally. */
     public CompletionStage<HttpResponse> handle(HttpRequest request) {
         String id = request.getHeader("X-Request-Id")
                 .map(HttpHeader::value)
@@ -124,7 +124,7 @@ public final class Router {
 
     private CompletionStage<HttpResponse> route(HttpRequest request, String id) {
         String path = request.getUri().path();
-        // the server sends no body where only the head was asked for
+        // HEAD is routed as GET, and the server drops the body.
         String method = request.method().equals(HttpMethods.HEAD)
                 ? "GET"
                 : request.method().value();
@@ -185,7 +185,7 @@ public final class Router {
 
     private static HttpEntity.Strict bodyFailed(Throwable failure) {
         Throwable cause = Futures.cause(failure);
-        // With a deadline the size limit shows as a general stream failure that only its summary tells apart.
+        // With a timeout, an exceeded size limit appears as a generic stream failure that only its summary identifies.
         boolean tooLarge = cause instanceof EntityStreamSizeException
                 || (cause instanceof EntityStreamException stream
                         && stream.info().summary().contains("too large"));

@@ -10,13 +10,13 @@ import org.steelworks.core.job.JobView;
 import org.steelworks.ops.run.curves.MetricsHistory;
 import org.steelworks.ops.run.curves.StepMetrics;
 
-/** The curves of the runs that somebody looks at; the one longest not looked at goes. Thread-safe; blocks on the disk. */
+/** An LRU cache of the metric histories of runs. Thread-safe. Blocks on disk I/O. */
 public final class RunCurves {
     private static final int MAX_OPEN = 64;
 
     private final Map<String, MetricsHistory> open = new RecentMap<>(MAX_OPEN);
 
-    /** The steps of a job's run as of now, thinned out where there are many. */
+    /** Returns a run's current step metrics, downsampled if there are many. */
     public List<StepMetrics> points(JobView job) {
         MetricsHistory history;
         synchronized (open) {

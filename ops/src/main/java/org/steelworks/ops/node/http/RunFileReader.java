@@ -13,7 +13,10 @@ import java.util.ArrayList;
 import java.util.List;
 import org.steelworks.ops.run.files.RunLog;
 
-/** Reads the files of a run by byte offset. Follows no symbolic link at the file itself. Blocks on the disk. */
+/**
+ * Reads the files of a run by byte offset. A file that is itself a symbolic link is treated as missing. Blocks on disk
+ * I/O.
+ */
 final class RunFileReader {
     /** The log of a job's run, in its folder. */
     static final String LOG = RunLog.FILE;
@@ -23,13 +26,13 @@ final class RunFileReader {
 
     private RunFileReader() {}
 
-    /** Bytes from {@code offset}, and where to go on. */
+    /** A range of bytes, the offset after it, and the file's size. */
     record Part(byte[] bytes, long next, long size) {}
 
-    /** A whole line without its end, and the offset behind it. */
+    /** A line without its terminator, and the offset of the next line. */
     record Line(String text, long next) {}
 
-    /** At most {@code limit} bytes; none where the file is not there or not so long. */
+    /** Reads at most {@code limit} bytes. Returns no bytes if the file is missing or ends before the offset. */
     static Part read(Path file, long offset, int limit) {
         if (!Files.isRegularFile(file, LinkOption.NOFOLLOW_LINKS)) {
             return new Part(new byte[0], offset, 0);
@@ -47,8 +50,8 @@ final class RunFileReader {
     }
 
     /**
-     * Whole lines behind {@code offset}. A line that is longer than {@code limit} comes in pieces of that size, so that no
-     * line can hold up what follows.
+     * Reads the complete lines from {@code offset}. A line longer than {@code limit} is split into pieces of that size,
+     * so that it cannot block the following lines.
      */
     static List<Line> lines(Path file, long offset, int limit) {
         Part part = read(file, offset, limit);

@@ -26,7 +26,7 @@ import org.apache.pekko.stream.javadsl.Source;
 import org.steelworks.ops.run.curves.StepMetrics;
 import org.steelworks.ops.run.curves.StepMetricsJson;
 
-/** The files of a run: log, metrics, events. */
+/** Routes that serve a run's log, metrics and events. */
 final class RunRoutes {
     private static final int LOG_LIMIT = 1 << 20;
     private static final int LINE_LIMIT = 64 << 10;
@@ -68,7 +68,10 @@ final class RunRoutes {
                         blocking);
     }
 
-    /** Each line is an event whose id is the byte offset behind it; {@code end} follows the last line of an ended job. */
+    /**
+     * Streams the log. Each line is an event whose id is the byte offset after it. An {@code end} event follows the
+     * last line of a finished job.
+     */
     private CompletionStage<HttpResponse> follow(Call call, long offset) {
         return jobs.job(call.job()).thenApply(job -> {
             Path file = Path.of(job.dir(), RunFileReader.LOG);
@@ -86,7 +89,7 @@ final class RunRoutes {
         if (at.ended()) {
             return CompletableFuture.completedFuture(Optional.empty());
         }
-        // The state is asked before the file is read: what an ended job wrote is all there.
+        // Get the state before reading the file, so that the log is complete if the job has ended.
         return jobs.job(call.job())
                 .thenComposeAsync(
                         job -> {

@@ -24,13 +24,15 @@ import org.steelworks.core.id.JobId;
 import org.steelworks.core.io.Futures;
 
 /**
- * Changes of jobs that may take long, because shards are read for them. Who sends {@code Prefer: respond-async} (RFC 7240,
- * with {@code wait=SECONDS} if it likes) is told at once where to ask how the change stands. Who does not gets the same
- * answer however long it takes: after 10 s its head and, until the rest is known, a space every 10 s, which JSON allows
- * there, so that nobody takes the connection for dead. A refusal that comes later than that breaks the connection off.
+ * Tracks job changes that may take long because they read shards. Thread-safe.
  *
- * <p>A change is known to the node that was asked for it: while it is in work, and afterwards until {@value #MOST} newer
- * ones have come. Thread-safe.
+ * <p>A client that sends {@code Prefer: respond-async} (RFC 7240, optionally with {@code wait=SECONDS}) gets a URL to
+ * poll. Other clients get the result in the same response, however long it takes. They receive the headers after 10 s,
+ * and then a space every 10 s, which is valid before JSON and keeps the connection alive. A refusal after the headers
+ * aborts the connection.
+ *
+ * <p>Only the node that received a change tracks it. A finished change is kept until about {@value #MOST} newer ones
+ * have arrived.
  */
 final class SlowChanges {
     private static final int MOST = 200;
@@ -40,13 +42,13 @@ final class SlowChanges {
     private static final Pattern ASYNC = Pattern.compile("(^|[,;\\s])respond-async($|[,;\\s])");
     private static final Pattern WAIT = Pattern.compile("(^|[,;\\s])wait\\s*=\\s*\"?([0-9]{1,6})");
 
-    /** A change; {@code end} has the answer for its user, or fails with a {@link ProblemException}. */
+    /** A tracked change. {@code end} completes with the response body, or fails with a {@link ProblemException}. */
     private record Change(String id, JobId job, String kind, long beganNs, CompletableFuture<ObjectNode> end) {}
 
     private final Map<String, Change> changes = new LinkedHashMap<>();
     private long next = System.currentTimeMillis();
 
-    /** Begins a change and answers the request for it. */
+    /** Starts a change, and returns the response to its request. */
     CompletionStage<HttpResponse> answer(Call call, String kind, Supplier<CompletionStage<ObjectNode>> begin) {
         Change change = keep(call.job(), kind, begin);
         String preferences = call.header("Prefer").orElse("");
@@ -68,7 +70,7 @@ final class SlowChanges {
         return Long.parseLong(wait.group(2));
     }
 
-    /** Whether it has ended within so many seconds, well or not. */
+    /** Returns whether the future completes, successfully or not, within the given number of seconds. */
     private static CompletableFuture<Boolean> settled(CompletableFuture<?> end, long seconds) {
         return seconds == 0
                 ? CompletableFuture.completedFuture(end.isDone())
@@ -106,7 +108,7 @@ final class SlowChanges {
         return change;
     }
 
-    /** How a change stands. */
+    /** Responds with the current status of a change. */
     HttpResponse state(Call call) {
         Change change;
         synchronized (this) {

@@ -26,13 +26,13 @@ import org.steelworks.ops.platform.health.ActorView;
 import org.steelworks.ops.platform.machine.NodeFigures;
 import org.steelworks.ops.run.files.ReasonJson;
 
-/** The JSON of what the API shows: fields in snake case, states as lower-case words, times in ISO 8601. */
+/** Converts status objects to the API's JSON: snake-case fields, lowercase states and ISO 8601 times. */
 final class StatusJson {
     private static final JsonNodeFactory JSON = JsonNodeFactory.instance;
 
     private StatusJson() {}
 
-    /** What {@code steel status --json} prints; its fields are a contract. */
+    /** The output of {@code steel status --json}. Its fields are a stable contract. */
     static ObjectNode status(ClusterSnapshot snapshot) {
         ObjectNode root = JSON.objectNode();
         root.set("members", members(snapshot.members()));
@@ -122,7 +122,7 @@ final class StatusJson {
         return node;
     }
 
-    /** Adds which member each node is, and whether it runs what the control node does. */
+    /** Adds each node's member address, and whether its build differs from the control node's. */
     private static void programs(ClusterSnapshot snapshot, ArrayNode nodes) {
         Map<String, String> addresses = new HashMap<>();
         snapshot.members().forEach(member -> addresses.put(member.node(), member.address()));

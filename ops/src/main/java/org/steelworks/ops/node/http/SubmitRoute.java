@@ -23,16 +23,16 @@ import org.steelworks.core.recipe.RecipeReader;
 import org.steelworks.ops.node.access.AllowedRecipe;
 
 /**
- * Makes jobs of recipes whose files are there, and that the caller's token may use.
+ * Submits a recipe as a job, after checking that the caller's token may use its files and that they exist.
  *
- * @param nodeDir against which relative paths of recipes that come as text are resolved
+ * @param nodeDir the folder against which relative paths of inline recipes are resolved
  */
 record SubmitRoute(JobClient jobs, Path nodeDir, RecipeCheck check, Confinement confinement, Executor blocking) {
     private static final Set<String> FIELDS = Set.of("recipe", "folder", "dir", "name", "priority");
     /** A submit may wait for several child processes. Clients wait for 60 s. */
     private static final Duration ANSWER_WITHIN = Duration.ofSeconds(55);
 
-    /** A submit as its caller sent it, with the text of its recipe. */
+    /** A submission as the caller sent it, with the recipe's text. */
     record Request(
             String key,
             String text,
@@ -85,7 +85,10 @@ record SubmitRoute(JobClient jobs, Path nodeDir, RecipeCheck check, Confinement 
                 content -> submit(call, new Request(key, content, called, base, dir, name, priority, owner)));
     }
 
-    /** A repeated submit gives its job even if its files have gone since, or the token may no longer read them. */
+    /**
+     * Submits a job. A repeated submission returns the existing job, even if its files are gone or the token may no
+     * longer read them.
+     */
     CompletionStage<HttpResponse> submit(Call call, Request request) {
         call.allow(ANSWER_WITHIN);
         return jobs.recall(request.key(), replyTo -> request.submit(request.unlimited(), replyTo))
@@ -125,7 +128,10 @@ record SubmitRoute(JobClient jobs, Path nodeDir, RecipeCheck check, Confinement 
         return dir == null ? null : JsonBody.absolute(dir);
     }
 
-    /** @param knownKey whether a job has the key; the scheduler then compares the resolved recipes and makes no job */
+    /**
+     * @param knownKey whether a job already has the idempotency key. If so, the scheduler only compares the resolved
+     *     recipes.
+     */
     private CompletionStage<HttpResponse> send(Request request, AllowedRecipe allowed, boolean knownKey) {
         RecipeCheck.Found found = look(request, allowed.folder());
         if (!found.missing().isEmpty() && !knownKey) {

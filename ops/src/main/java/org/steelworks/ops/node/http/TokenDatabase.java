@@ -16,13 +16,13 @@ import java.util.Set;
 import org.steelworks.core.job.JobSettings;
 
 /**
- * The tokens of a cluster, in the database of its jobs, which every control node sees. Revoked ones stay there, so that a
- * node that was away does not bring them back. Each call opens a connection and waits for the database, at most about 8 s.
+ * Stores the cluster's tokens in the job database, which all control nodes share. Revoked tokens remain as tombstones,
+ * so that a node that was offline does not restore them. Each call opens a connection and blocks for at most about 8 s.
  */
 final class TokenDatabase {
     private static final String PAGE_KEY = "page-key";
     private static final String LAST_TABLE = "steel_secrets";
-    /** What tables made by an earlier release lack. */
+    /** The columns that tables from earlier releases lack, with their types. */
     private static final Map<String, String> COLUMNS =
             Map.of("most_jobs", "INTEGER", "most_workers", "INTEGER", "upload_bytes", "BIGINT");
 
@@ -38,16 +38,18 @@ final class TokenDatabase {
     private final boolean shared;
     private boolean hasTables;
 
-    /** What the database knows: tokens by hash, and the hashes of those that were revoked. */
+    /** The stored tokens: the unrevoked ones by hash, and the hashes of the revoked ones. */
     record Known(Map<String, TokenEntry> valid, Set<String> revoked) {}
 
-    /** What is done with a connection. */
+    /** An operation on a database connection. */
     @FunctionalInterface
     private interface Work<T> {
         T with(Connection connection) throws SQLException;
     }
 
-    /** @param shared whether other nodes may write to it; it then has the key of page cookies, too */
+    /**
+     * @param shared whether other nodes may write to the database. If so, it also stores the key for dashboard cookies.
+     */
     TokenDatabase(JobSettings.Database database, boolean shared) {
         this.database = database;
         this.shared = shared;
@@ -121,7 +123,7 @@ final class TokenDatabase {
         });
     }
 
-    /** The key of page cookies that all nodes use: the one given where there is none yet. */
+    /** Returns the cluster's key for dashboard cookies. Stores {@code own} as that key if there is none yet. */
     String pageKey(String own) throws SQLException {
         return connected(connection -> {
             String found = secret(connection);
@@ -165,7 +167,9 @@ final class TokenDatabase {
         }
     }
 
-    /** Looks for them first: whoever may use them need not be allowed to make them. */
+    /**
+     * Creates missing tables and columns. Checks first, because the database user may lack permission to create them.
+     */
     private static void makeTables(Connection connection) throws SQLException {
         DatabaseMetaData known = connection.getMetaData();
         try (Statement statement = connection.createStatement();

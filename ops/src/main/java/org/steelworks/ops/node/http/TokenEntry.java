@@ -3,15 +3,15 @@ package org.steelworks.ops.node.http;
 import org.steelworks.core.job.JobOwner;
 
 /**
- * What is kept of a token: never the token itself.
+ * The stored record of a token. It never contains the token itself.
  *
- * @param sha256 of the token, in hexadecimal digits
- * @param expiresMs wall-clock time after which it is no longer valid; {@link Long#MAX_VALUE} for none
- * @param createdMs wall-clock time, 0 where it was not kept
- * @param madeBy who made it: the name of another token, or a node; null where it was not kept
- * @param jobs see {@link JobOwner}; absent: any number
- * @param workers likewise
- * @param uploadBytes its upload quota; absent or 0: {@code steel.uploads.quota}
+ * @param sha256 the token's hash in hexadecimal
+ * @param expiresMs the wall-clock expiry time, or {@link Long#MAX_VALUE} for none
+ * @param createdMs the wall-clock creation time, or 0 if not recorded
+ * @param madeBy the name of the token or node that created it, or null if not recorded
+ * @param jobs the job limit (see {@link JobOwner}), or 0 for no limit
+ * @param workers the worker limit, or 0 for no limit
+ * @param uploadBytes the upload quota, or 0 for {@code steel.uploads.quota}
  */
 record TokenEntry(
         String name,
@@ -27,17 +27,20 @@ record TokenEntry(
     private static final long LEEWAY_MS = 60_000;
     private static final long KEPT_MS = 7 * 86_400_000L;
 
-    /** What people call it: the same on every node, and no help to whoever looks for the token. */
+    /** The token's public id. It is the same on every node, and does not help to guess the token. */
     String id() {
         return sha256.substring(0, ID_DIGITS);
     }
 
-    /** Control nodes whose clocks differ a little agree on what they were told a moment ago. */
+    /** Whether the token has expired, with a leeway for clock skew between control nodes. */
     boolean expired(long nowMs) {
         return expiresMs < nowMs - LEEWAY_MS;
     }
 
-    /** Whether nothing of it need be kept: a clock that is put right again finds its tokens where they were. */
+    /**
+     * Whether the entry may be deleted. Expired entries are kept for a week, so that they work again once a wrong clock
+     * is corrected.
+     */
     boolean forgotten(long nowMs) {
         return expiresMs < nowMs - KEPT_MS;
     }

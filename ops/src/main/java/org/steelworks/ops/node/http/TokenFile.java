@@ -11,8 +11,8 @@ import java.util.List;
 import org.steelworks.ops.admin.join.Secrets;
 
 /**
- * What a node keeps of tokens in its folder: {@code tokens.json} with the hash, role and expiry of each, and {@code token}
- * with the administrator's token that was made at first start. Both have the mode 0600, and are there whole or not at all.
+ * The token files in a node's folder. {@code tokens.json} has each token's hash, role and expiry. {@code token} has the
+ * admin token that was created at the first start. Both have mode 0600 and are written atomically.
  */
 record TokenFile(Path dir) {
     private static final ObjectMapper JSON = JsonMapper.builder()
@@ -20,13 +20,13 @@ record TokenFile(Path dir) {
             .build();
 
     /**
-     * The content.
+     * The content of {@code tokens.json}.
      *
-     * @param pageKey makes page cookies of hashes
+     * @param pageKey the HMAC key that derives dashboard cookies from token hashes
      */
     record Stored(String pageKey, List<TokenEntry> tokens) {}
 
-    /** What was kept, or null at first start. */
+    /** Returns the stored content, or null at the first start. */
     Stored read() throws IOException {
         Path hashes = hashes();
         return Files.exists(hashes) ? JSON.readValue(hashes.toFile(), Stored.class) : null;

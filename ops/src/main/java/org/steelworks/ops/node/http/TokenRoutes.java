@@ -17,7 +17,7 @@ import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.apache.pekko.http.javadsl.model.headers.RawHeader;
 import org.steelworks.core.job.JobOwner;
 
-/** Tokens of the API: make one, list them, revoke one. For administrators. */
+/** Admin routes that create, list and revoke API tokens. */
 record TokenRoutes(Tokens tokens, Executor blocking) {
     private static final String TOKENS = "/api/v1/tokens";
     private static final Set<String> FIELDS =
@@ -25,7 +25,7 @@ record TokenRoutes(Tokens tokens, Executor blocking) {
     private static final int NEVER = Integer.MAX_VALUE;
     private static final int MOST_SECONDS = (int) Duration.ofDays(3650).toSeconds();
 
-    /** What waits for disk and database. */
+    /** An operation that blocks on the disk and the database. */
     @FunctionalInterface
     private interface Work {
         HttpResponse answer() throws IOException;
@@ -89,7 +89,7 @@ record TokenRoutes(Tokens tokens, Executor blocking) {
                 blocking);
     }
 
-    /** How many it may have at once; 0 where that is not said. */
+    /** Reads a concurrency limit. Returns 0, meaning no limit, if the field is absent. */
     private static int most(JsonBody body, String field) {
         int most = body.integer(field, 0);
         if (most < 0) {

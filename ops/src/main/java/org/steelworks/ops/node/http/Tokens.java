@@ -29,31 +29,32 @@ import org.steelworks.core.job.JobOwner;
 import org.steelworks.core.job.JobSettings;
 
 /**
- * Who may do what. Tokens are kept as hashes and compared in constant time; the first one, an administrator's, is made at
- * the first start of a node for the command line on its machine. Thread-safe; who asks for a token never waits for a disk
- * or database.
+ * Creates, verifies and revokes API tokens. Tokens are stored as hashes and compared in constant time. At its first
+ * start, a node creates an admin token for the command line on its machine.
  *
- * <p>Once the cluster's database is known, it decides which tokens are valid, and the file is what this node knows of it:
- * tokens that are known go on working while the database is away.
+ * <p>Once the cluster's database is attached, it is authoritative and the local file is a cache. Cached tokens keep
+ * working while the database is unavailable.
+ *
+ * <p>Thread-safe. Verifying a token never blocks on the disk or the database.
  */
 public final class Tokens {
     private static final Logger LOG = LoggerFactory.getLogger(Tokens.class);
     private static final int SECRET_BYTES = 32;
     private static final Duration AGREE_EVERY = Duration.ofSeconds(5);
-    /** All are compared at each request. */
+    /** The number of tokens is limited because every request is compared with all of them. */
     private static final int MOST = 1000;
 
-    /** Who is asking. */
+    /** The authenticated caller. */
     public record Principal(String name, Role role, JobOwner owner) {}
 
-    /** A token that was just made; it is not kept and cannot be shown again. */
+    /** A newly created token. Its secret is not stored and cannot be shown again. */
     record Made(String token, TokenEntry entry) {}
 
     private final TokenFile file;
     private final Clock clock;
     private final SecureRandom random;
     private volatile TokenFile.Stored stored;
-    /** Null before it is known. */
+    /** Null until a database is attached. */
     private TokenDatabase database;
 
     private boolean agreed;
@@ -90,13 +91,13 @@ public final class Tokens {
     }
 
     /**
-     * From now on the tokens are those of the cluster: what other control nodes make or revoke counts here within 5 s, as
-     * long as the actor system runs.
+     * Attaches the cluster's database. While the actor system runs, tokens that other control nodes create or revoke
+     * take effect here within 5 s.
      *
-     * @param node whose file this is
+     * @param node the name of this node
      */
     public void shareIn(JobSettings.Database known, String node, ActorSystem<?> system) {
-        // a file of H2 is one node's, and other users of its machine may read it
+        // An H2 file is not treated as shared: it belongs to one node, and other local users may be able to read it.
         keepIn(new TokenDatabase(known, known.kind() != JobSettings.Database.Kind.H2));
         system.scheduler()
                 .scheduleWithFixedDelay(
@@ -111,14 +112,14 @@ public final class Tokens {
         agreed = false;
     }
 
-    /** Those that are valid, in the order in which they were made. */
+    /** Returns the unexpired tokens in creation order. */
     List<TokenEntry> valid() {
         return stored.tokens().stream()
                 .filter(entry -> !entry.expired(clock.millis()))
                 .toList();
     }
 
-    /** Those that are valid, and the last others that would be if the clock had only jumped. */
+    /** Returns the valid tokens, and the most recently expired ones in case the clock has jumped. */
     private List<TokenEntry> kept() {
         return stored.tokens().stream()
                 .filter(entry -> !entry.forgotten(clock.millis()))
@@ -134,13 +135,13 @@ public final class Tokens {
     }
 
     /**
-     * Makes a token. Waits for the database.
+     * Creates a token. Blocks on the database.
      *
-     * @param owner its name, and what it may have at once
-     * @param validFor null: until it is revoked
-     * @param madeBy who asks for it
-     * @param uploadBytes its upload quota; 0 for the default
-     * @throws ProblemException where the name is taken, there are too many, or the database is away
+     * @param owner the token's name and concurrency limits
+     * @param validFor the lifetime, or null for no expiry
+     * @param madeBy the name of the creator
+     * @param uploadBytes the upload quota, or 0 for the default
+     * @throws ProblemException if the name is taken, there are too many tokens, or the database is unavailable
      */
     synchronized Made make(JobOwner owner, Role role, Duration validFor, String madeBy, long uploadBytes)
             throws IOException {
@@ -167,9 +168,9 @@ public final class Tokens {
     }
 
     /**
-     * Ends a token before its time. Waits for the database.
+     * Revokes a token. Blocks on the database.
      *
-     * @throws ProblemException where there is no such token, it is the last administrator's, or the database is away
+     * @throws ProblemException if the token does not exist or is the last admin token, or the database is unavailable
      */
     synchronized TokenEntry revoke(String id) throws IOException {
         List<TokenEntry> entries = new ArrayList<>(kept());
@@ -189,7 +190,7 @@ public final class Tokens {
         return revoked;
     }
 
-    /** What changes the database. */
+    /** An update of the database. */
     @FunctionalInterface
     private interface Change {
         void in(TokenDatabase known) throws SQLException;
@@ -209,10 +210,10 @@ public final class Tokens {
     }
 
     /**
-     * Agrees with the database: what it does not know yet is added to it, what others made or revoked counts here, too.
-     * Waits for it; a failure is logged once, and tried again at the next call.
+     * Synchronizes with the database: uploads the local tokens that it lacks, and applies the changes of other nodes.
+     * Blocking. A failure is logged once, and the next call retries.
      *
-     * @param node whose file this is, as the maker of tokens that have none
+     * @param node this node's name, recorded as the creator of tokens that have none
      */
     synchronized void agree(String node) {
         if (database == null || (agreed && !database.shared())) {
@@ -275,18 +276,18 @@ public final class Tokens {
                 .findFirst();
     }
 
-    /** Whose token this is. */
+    /** Authenticates a bearer token. */
     public Optional<Principal> byToken(String token) {
         return find(stored, TokenEntry::sha256, Sha256.of(token));
     }
 
-    /** Whose page cookie this is; it allows reading only, whatever the role. */
+    /** Authenticates a dashboard cookie. A cookie allows only reads, regardless of the role. */
     public Optional<Principal> byCookie(String cookie) {
         TokenFile.Stored now = stored;
         return find(now, entry -> cookieOf(now.pageKey(), entry.sha256()), cookie);
     }
 
-    /** The cookie for pages of whoever has this token: it cannot be turned back into the token. */
+    /** Derives a token's dashboard cookie. The token cannot be recovered from the cookie. */
     public String cookieFor(String token) {
         return cookieOf(stored.pageKey(), Sha256.of(token));
     }
@@ -295,7 +296,7 @@ public final class Tokens {
         TokenEntry found = null;
         for (TokenEntry entry : now.tokens()) {
             byte[] expected = part.apply(entry).getBytes(StandardCharsets.UTF_8);
-            // No early end: the time must not tell which entry was close.
+            // Do not exit early, so that timing does not reveal which entry matched.
             if (MessageDigest.isEqual(expected, given.getBytes(StandardCharsets.UTF_8))) {
                 found = entry;
             }

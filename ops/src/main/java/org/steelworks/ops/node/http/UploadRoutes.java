@@ -33,15 +33,21 @@ import org.steelworks.ops.transfer.upload.UploadStore;
 import org.steelworks.ops.transfer.upload.UploadUsers;
 import org.steelworks.ops.transfer.upload.Uploads;
 
-/** A token's uploads: which files need one, begin or continue one, send a file, list them, remove one. */
+/**
+ * Routes for a token's uploads: check whether a path needs uploading, start or resume an upload, send a file, list and
+ * remove.
+ */
 final class UploadRoutes {
     private static final String UPLOADS = "/api/v1/uploads";
-    /** Only silence ends a transfer, through {@code steel.http.idle-timeout}. */
+    /** A transfer has no overall deadline. Only {@code steel.http.idle-timeout} applies. */
     private static final Duration NO_DEADLINE = Duration.ofDays(365);
     /** Each request holds a thread. */
     private static final int REQUESTS_PER_TOKEN = 32;
 
-    /** A transfer blocks for hours, which the actors' blocking dispatcher must not. Idle threads end by themselves. */
+    /**
+     * A separate pool, because transfers can block for hours and must not occupy the actors' blocking dispatcher. Idle
+     * threads exit automatically.
+     */
     private static final Executor THREADS = Executors.newCachedThreadPool(Daemons.named("upload"));
 
     @FunctionalInterface
@@ -169,7 +175,7 @@ final class UploadRoutes {
                     .orElseThrow(() -> JsonBody.malformed("the body has no Content-Length", "Send that header"));
             String sha256 = call.params().get("hash");
             store.receive(upload, sha256, offset + length, offset, body);
-            // the end of the stream keeps the connection open for the next file
+            // Reading to the end of the stream keeps the connection open for the next file.
             var unused = body.read();
             return object().put("sha256", sha256).put("bytes", offset + length);
         }

@@ -10,9 +10,9 @@ import org.steelworks.ops.node.process.WorkerControl;
 import org.steelworks.ops.node.status.ClusterStateSource;
 import org.steelworks.ops.node.status.WorkerView;
 
-/** What people ask of worker processes: start one anew, have those of a node leave their runs, dismiss a lost node. */
+/** Routes that restart a worker, drain a node, and dismiss a lost node. */
 record WorkerRoutes(ActorSystem<?> system, ClusterStateSource state) {
-    /** So many names fit into a sentence. */
+    /** The maximum number of names to list in a hint. */
     private static final int FEW = 20;
 
     List<Endpoint> endpoints() {

@@ -19,19 +19,18 @@ import org.steelworks.core.job.JobState;
 import org.steelworks.core.job.JobView;
 
 /**
- * Measures what jobs themselves do not: how long they waited in the queue, and what the operators of cleanings that run
- * on this node did. Reads files: spawn on the blocking dispatcher.
+ * Records the metrics that jobs do not report themselves: queue time, and the operator counts of preprocessing jobs on
+ * this node. Reads files, so spawn it on the blocking dispatcher.
  */
 public final class JobMeters extends AbstractBehavior<JobMeters.Command> {
-    /** Messages. */
     public sealed interface Command {}
 
-    /** A cleaning on this node got further. */
+    /** A preprocessing job on this node made progress. */
     public record Cleaned(String job) implements Command {}
 
     private record Changed(JobView job) implements Command {}
 
-    /** A cleaning, and what was counted of it. */
+    /** The count reader of a preprocessing job, and the counts that are already recorded. */
     private static final class Cleaning {
         private final OperatorCounts counts;
         private List<OperatorCounts.Count> told = List.of();
@@ -56,7 +55,7 @@ public final class JobMeters extends AbstractBehavior<JobMeters.Command> {
         context.getSystem().receptionist().tell(Receptionist.register(JobScheduler.WATCHERS, views));
     }
 
-    /** One per control node. */
+    /** Creates the actor. Each control node runs one. */
     public static Behavior<Command> create(Meters meters, Clock clock) {
         return Behaviors.setup(context -> new JobMeters(context, meters, clock));
     }
@@ -115,7 +114,8 @@ public final class JobMeters extends AbstractBehavior<JobMeters.Command> {
         } catch (JsonProcessingException e) {
             getContext().getLog().warn("The operator statistics of job {} cannot be read: {}", job, e.getMessage());
         } catch (IOException e) {
-            // the units' folder goes when all are done, also while it is looked at; the report has the same
+            // The units folder is deleted when the job finishes, possibly during this read. The report has the same
+            // counts.
             getContext().getLog().debug("The operator statistics of job {} will be read again", job, e);
         }
     }

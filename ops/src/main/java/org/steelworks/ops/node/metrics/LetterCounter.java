@@ -6,11 +6,10 @@ import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.eventstream.EventStream;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 
-/** Counts messages of this actor system that nobody received or handled. */
+/** Counts the actor system's dead letters and unhandled messages. */
 public final class LetterCounter {
     private LetterCounter() {}
 
-    /** An actor that counts as long as it lives. */
     public static Behavior<Void> create(Meters meters) {
         return Behaviors.<Object>setup(context -> {
                     var stream = context.getSystem().eventStream();

@@ -37,8 +37,8 @@ import org.steelworks.ops.run.curves.StepListener;
 import org.steelworks.ops.run.curves.StepMetrics;
 
 /**
- * The node's Prometheus meters, base units. Labels have few values: roles, nodes, states, active jobs; never an actor's
- * path or a worker's id. Thread-safe.
+ * The node's Prometheus meters, in base units. Labels have low cardinality: roles, nodes, states and active jobs, but
+ * never actor paths or worker ids. Thread-safe.
  */
 public final class Meters implements StepListener {
     private static final int MAX_ACTORS = 20_000;
@@ -60,12 +60,15 @@ public final class Meters implements StepListener {
     private final Map<Tags, Work> work = new HashMap<>();
     private final AtomicReference<PeerDoubt> peers = new AtomicReference<>();
 
-    /** How much of a run's time went into steps that count. */
+    /** Tracks goodput: the fraction of a run's time spent on steps that were kept. */
     private static final class Effort {
         private long beganNs = Long.MAX_VALUE;
         private double seconds;
 
-        /** Steps may be told late and many at once: the run began no later than their time says. */
+        /**
+         * Adds a step's duration. Steps may be reported late and in batches, so the start time is estimated from their
+         * total duration.
+         */
         synchronized void worked(double more, long nowNs) {
             seconds += more;
             beganNs = Math.min(beganNs, nowNs - Math.round(seconds * 1e9));
@@ -76,7 +79,7 @@ public final class Meters implements StepListener {
         }
     }
 
-    /** Messages that actors of one role handled, and the time they took. */
+    /** The message count and processing time of the actors of one role. */
     private static final class Work {
         private long count;
         private double seconds;
@@ -86,18 +89,18 @@ public final class Meters implements StepListener {
         new JvmMemoryMetrics().bindTo(registry);
         new JvmThreadMetrics().bindTo(registry);
         new ProcessorMetrics().bindTo(registry);
-        // a counter that is not there is no zero to those who watch it
+        // Register these counters now, because monitoring does not treat an absent counter as zero.
         staleFrames(0);
         counter("steel.dead.letters", DEAD, Tags.empty()).increment(0);
         counter("steel.unhandled", UNHANDLED, Tags.empty()).increment(0);
     }
 
-    /** Where to ask how much this node doubts others. */
+    /** Sets the source of the failure detector's phi values. */
     public void peers(PeerDoubt doubt) {
         peers.set(doubt);
     }
 
-    /** A stable step of a job's run. */
+    /** Records a stable step of a job's run. */
     @Override
     public void step(String job, StepMetrics metrics) {
         efforts.computeIfAbsent(job, key -> new Effort()).worked(metrics.seconds(), System.nanoTime());
@@ -123,7 +126,7 @@ public final class Meters implements StepListener {
         });
     }
 
-    /** A run ended: its meters go. */
+    /** Removes the meters of a run that has ended. */
     @Override
     public void ended(String job) {
         efforts.remove(job);
@@ -137,22 +140,22 @@ public final class Meters implements StepListener {
                 .forEach(registry::remove);
     }
 
-    /** From a worker's exit to the next decided step. */
+    /** Records the time from a worker's exit to the next decided step. */
     public void recovery(double seconds) {
         timer("steel.recovery", "Time from a worker's exit to the next decided step", seconds);
     }
 
-    /** From the start of a checkpoint to its manifest. */
+    /** Records the time from the start of a checkpoint to its manifest. */
     public void checkpoint(double seconds) {
         timer("steel.checkpoint", "Time from the start of a checkpoint to its manifest", seconds);
     }
 
-    /** From a submit or resume to the start. */
+    /** Records the time from a job's submission or resumption to its start. */
     public void queued(double seconds) {
         timer("steel.job.queue", "Time that jobs waited in the queue before they started", seconds);
     }
 
-    /** A message from or to another process: {@code direction} is {@code in} or {@code out}. */
+    /** Records a message from or to another process. {@code direction} is {@code in} or {@code out}. */
     void remoteMessage(String direction, int bytes, long nanos) {
         DistributionSummary.builder("steel.remote.message.bytes")
                 .description("Sizes of messages between processes")
@@ -166,7 +169,7 @@ public final class Meters implements StepListener {
                 .record(Duration.ofNanos(nanos));
     }
 
-    /** Tensors of libtorch that a worker's process has open now. */
+    /** Sets the number of live libtorch tensors in a worker process. */
     public void nativeArrays(String worker, long count) {
         nativeArrays.put(worker, (double) count);
     }
@@ -179,23 +182,26 @@ public final class Meters implements StepListener {
         return Duration.ofNanos(Math.round(seconds * 1e9));
     }
 
-    /** Frames of an old generation that were dropped. */
+    /** Counts frames that were dropped because they belong to an old generation. */
     public void staleFrames(long count) {
         counter("steel.stale.frames", "Frames dropped because they belong to an old generation", Tags.empty())
                 .increment(count);
     }
 
-    /** Messages without a receiver. */
+    /** Counts a message without a receiver. */
     public void deadLetter() {
         counter("steel.dead.letters", DEAD, Tags.empty()).increment();
     }
 
-    /** Messages that an actor did not handle. */
+    /** Counts a message that an actor did not handle. */
     public void unhandled() {
         counter("steel.unhandled", UNHANDLED, Tags.empty()).increment();
     }
 
-    /** Documents of a cleaning run: {@code result} is {@code kept}, {@code dropped} or {@code quarantined}. */
+    /**
+     * Counts the documents of a preprocessing operator. {@code result} is {@code kept}, {@code dropped} or
+     * {@code quarantined}.
+     */
     public void documents(String operator, String result, long count) {
         counter("steel.data.documents", "Documents that passed an operator", Tags.of("op", operator, "result", result))
                 .increment(count);
@@ -205,7 +211,7 @@ public final class Meters implements StepListener {
         return Counter.builder(name).description(description).tags(tags).register(registry);
     }
 
-    /** All meters in Prometheus' text format, those of the cluster as of the snapshot. */
+    /** Updates the cluster gauges from the snapshot, and returns all meters in the Prometheus text format. */
     public synchronized String scrape(ClusterSnapshot snapshot) {
         cluster(snapshot);
         attentions(snapshot.attentions());
@@ -332,7 +338,7 @@ public final class Meters implements StepListener {
                 progress);
     }
 
-    /** Adds what an actor did since the last look, so that the sum of its role never falls. */
+    /** Adds an actor's work since the last scrape, so that the total of its role never decreases. */
     private void worked(Tags tags, ActorView actor) {
         ActorView before = handled.put(actor.node() + actor.path(), actor);
         Work sum = work.computeIfAbsent(tags, key -> {
@@ -349,7 +355,7 @@ public final class Meters implements StepListener {
         sum.seconds += Math.max(0, actor.busySeconds() - (same ? before.busySeconds() : 0));
     }
 
-    /** Restarts are counted from what the snapshot has grown by, so that the counter outlives the actor. */
+    /** Adds an actor's restarts since the last scrape, so that the counter outlives the actor. */
     private void restarted(ActorView actor) {
         String key = actor.node() + actor.path();
         int before = restarts.getOrDefault(key, 0);
@@ -360,7 +366,7 @@ public final class Meters implements StepListener {
         restarts.put(key, actor.restarts());
     }
 
-    /** The class of an actor's last failure, without package and message: few different ones. */
+    /** Returns the simple class name of an actor's last failure, as a low-cardinality label. */
     private static String cause(ActorView actor) {
         String failure = actor.lastFailure() == null ? "unknown" : actor.lastFailure();
         int end = failure.indexOf(':');

@@ -16,22 +16,22 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /**
- * What each operator of one cleaning did so far: from the lines that its finished units left, which are read once, and in
- * the end from its report. Blocks on the disk; not thread-safe.
+ * Reads the per-operator document counts of a preprocessing job. While the job runs, it reads the lines of finished
+ * units incrementally. Afterwards it reads the report. Blocks on disk I/O. Not thread-safe.
  */
 public final class OperatorCounts {
-    /** What stands for the reading of raw records. */
+    /** The name of the pseudo-operator that reads raw records. */
     public static final String READ = "read";
 
     private static final YAMLMapper YAML = new YAMLMapper();
     private static final int MAX_READ = 8 << 20;
 
     /**
-     * What one operator did.
+     * The counts of one operator.
      *
-     * @param in documents it was given; of {@link #READ}, records
-     * @param out documents it kept
-     * @param seconds spent in it, added over threads
+     * @param in the number of input documents, or of raw records for {@link #READ}
+     * @param out the number of documents kept
+     * @param seconds the processing time, summed over threads
      */
     public record Count(String name, long in, long out, long changed, double seconds) {
         Count plus(Count more) {
@@ -50,7 +50,7 @@ public final class OperatorCounts {
         this.job = job;
     }
 
-    /** In the order of the recipe; empty before the first unit is done. */
+    /** Returns the current counts in recipe order. Empty until the first unit is done. */
     public List<Count> now() throws IOException {
         if (!ended) {
             Path recipe = job.resolve("recipe.resolved.yaml");
@@ -97,7 +97,7 @@ public final class OperatorCounts {
         }
     }
 
-    /** Takes the whole lines that are new, at most {@link #MAX_READ} at a time. */
+    /** Reads the new complete lines, up to {@link #MAX_READ} bytes per call. */
     private void lines() throws IOException {
         byte[] bytes;
         try (RandomAccessFile file = new RandomAccessFile(units.toFile(), "r")) {
@@ -142,7 +142,7 @@ public final class OperatorCounts {
         counts.merge(count.name(), count, Count::plus);
     }
 
-    /** What {@code now} has more than {@code before}, by operator. */
+    /** Returns the increase from {@code before} to {@code now} for each operator. */
     static List<Count> more(List<Count> before, List<Count> now) {
         Map<String, Count> known = new LinkedHashMap<>();
         before.forEach(count -> known.put(count.name(), count));

@@ -8,7 +8,7 @@ import org.apache.pekko.cluster.Member;
 import org.apache.pekko.remote.DefaultFailureDetectorRegistry;
 import org.apache.pekko.remote.PhiAccrualFailureDetector;
 
-/** How much this node doubts that others live: phi of Pekko's failure detector. Any thread. */
+/** Reads this node's suspicion level (phi) for its peers from Pekko's failure detector. Thread-safe. */
 public final class PeerDoubt {
     private final Cluster cluster;
 
@@ -16,7 +16,7 @@ public final class PeerDoubt {
         this.cluster = Cluster.get(system);
     }
 
-    /** By address, host and port, of the nodes whose heartbeats come here. */
+    /** Returns phi by address, for the peers that this node monitors. */
     Map<String, Double> phi() {
         Map<String, Double> phi = new TreeMap<>();
         if (cluster.failureDetector() instanceof DefaultFailureDetectorRegistry<org.apache.pekko.actor.Address> known) {

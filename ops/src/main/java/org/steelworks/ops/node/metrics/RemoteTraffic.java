@@ -7,12 +7,11 @@ import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.Extension;
 import org.apache.pekko.remote.artery.RemoteInstrument;
 
-/** Sizes of messages between processes, and the time that they take to be written and read, of one actor system. */
+/** A Pekko extension that measures the size and serialization time of remote messages. */
 public final class RemoteTraffic implements Extension {
-    /** Finds the one of a system. */
+    /** The extension's id. */
     public static final Id ID = new Id();
 
-    /** Finds it. */
     public static final class Id extends AbstractExtensionId<RemoteTraffic> {
         @Override
         public RemoteTraffic createExtension(ExtendedActorSystem system) {
@@ -22,7 +21,7 @@ public final class RemoteTraffic implements Extension {
 
     private volatile Meters meters;
 
-    /** From now on messages are counted there. */
+    /** Sets the meters that record subsequent messages. */
     public void into(Meters there) {
         meters = there;
     }
@@ -34,7 +33,10 @@ public final class RemoteTraffic implements Extension {
         }
     }
 
-    /** Made by Pekko for each stream of messages, as {@code pekko.remote.artery.advanced.instruments} says. */
+    /**
+     * Pekko creates an instance for each message stream, as configured in
+     * {@code pekko.remote.artery.advanced.instruments}.
+     */
     public static final class Instrument extends RemoteInstrument {
         private final RemoteTraffic traffic;
 

@@ -4,7 +4,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/** A file in the node's folder while the node is drained, so that its next life is drained too. */
+/** A marker file in the node's folder that keeps a drained node drained across restarts. */
 final class DrainMark {
     static final String FILE = "drained";
 

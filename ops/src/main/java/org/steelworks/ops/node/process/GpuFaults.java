@@ -9,13 +9,16 @@ import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.gpu.tensor.DeviceFault;
 
 /**
- * Counts the ends of a slot's processes that its GPU caused. Each end pauses the run, so a GPU that fails again is retired: from
- * all GPU runs after errors, and from the one run after running out of memory. Owned by the slot's thread.
+ * Counts the exits of a slot's processes that were caused by its GPU. Each exit pauses the run, so a GPU that fails
+ * repeatedly is excluded: from all GPU runs after errors, and from the affected run after running out of memory.
+ * Confined to the slot's thread.
  */
 final class GpuFaults {
-    /** A new process may clear the first fault. */
+    /** The first fault is tolerated, because a new process may clear it. */
     private static final int TIMES = 2;
-    /** Faults that are further apart cost less than the loss of the GPU. */
+    /**
+     * Only faults within this interval of each other are counted together. Rarer faults cost less than losing the GPU.
+     */
     private static final long APART_NS = Duration.ofHours(1).toNanos();
 
     private int errors;
@@ -28,10 +31,10 @@ final class GpuFaults {
     private Reason tooSmall = Reason.NONE;
 
     /**
-     * A process has ended with a fault.
+     * Records a process exit that was caused by a GPU fault.
      *
-     * @param why names the GPU and the fault
-     * @param run that the process was in, or null
+     * @param why a description of the GPU and the fault
+     * @param run the process's run, or null
      */
     void ended(DeviceFault fault, Reason why, RunId run, long nowNs) {
         if (!fault.outOfMemory()) {
@@ -46,7 +49,7 @@ final class GpuFaults {
         }
     }
 
-    /** Why the slot's process may not enter a run; empty where it may. */
+    /** Returns why the slot's process may not join a run, or an empty reason if it may. */
     Reason refusal(RunSetup setup) {
         if (!retired.isEmpty() && setup.train().device() == TrainSpec.Device.CUDA) {
             return retired;
@@ -54,7 +57,7 @@ final class GpuFaults {
         if (!setup.run().equals(shortIn)) {
             return Reason.NONE;
         }
-        // The run remembers a refusal until it is resumed, and by then the memory may be free.
+        // Refuse only once. The run remembers the refusal until it is resumed, and by then the memory may be free.
         Reason refusal = tooSmall;
         tooSmall = Reason.NONE;
         return refusal;

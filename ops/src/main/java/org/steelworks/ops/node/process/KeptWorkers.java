@@ -5,16 +5,16 @@ import java.util.Map;
 import org.steelworks.core.protocol.RunSetup;
 
 /**
- * Worker processes between two actor systems of a node. A node that is removed from the cluster replaces its actor system, but its
- * workers may hold the only copy of a run's newest state. Each slot leaves its process here, and its successor takes it over.
- * Thread-safe.
+ * Holds a node's worker processes while the node replaces its actor system. That happens when the node is removed from
+ * the cluster, but its workers may have the only copy of a run's latest state. Each slot actor leaves its process here
+ * for its successor. Thread-safe.
  */
 public final class KeptWorkers implements AutoCloseable {
     /**
-     * @param actor serialized path of the process's actor
+     * @param actor the serialized path of the process's actor
      * @param starts how many processes the slot has started
-     * @param setup of the run that the process serves, or null
-     * @param elsewhere whether the process works with copies of that run's files
+     * @param setup the setup of the process's run, or null
+     * @param elsewhere whether the process uses local copies of that run's files
      */
     record Kept(WorkerProcess process, String actor, int starts, RunSetup setup, boolean elsewhere) {}
 
@@ -42,7 +42,7 @@ public final class KeptWorkers implements AutoCloseable {
         return slots.values().stream().anyMatch(kept -> kept.setup() != null);
     }
 
-    /** The node ends: kills the processes that are here, and any that arrive later. */
+    /** Called at node shutdown. Kills the held processes, and any that are added later. */
     @Override
     public synchronized void close() {
         closed = true;

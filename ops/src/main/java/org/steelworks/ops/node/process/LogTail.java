@@ -6,13 +6,13 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
 
-/** The last lines of a log, to tell why a process ended. */
+/** Reads the last lines of a log, to explain why a process exited. */
 public final class LogTail {
     private static final int BYTES = 4096;
 
     private LogTail() {}
 
-    /** At most {@code lines} last lines written behind byte {@code from}, joined with " | ". */
+    /** Returns up to {@code lines} of the last lines after byte offset {@code from}, joined with " | ". */
     public static String read(Path log, long from, int lines) {
         try (RandomAccessFile file = new RandomAccessFile(log.toFile(), "r")) {
             long start = Math.max(Math.min(from, file.length()), file.length() - BYTES);

@@ -8,13 +8,13 @@ import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
 
 /**
- * Ends of a slot's processes for want of memory. A run whose worker ends so again and again is better off without it: it stops for
- * each. Owned by the slot's thread.
+ * Counts the OOM kills of a slot's processes. Each kill pauses the run, so a worker that is killed repeatedly is
+ * excluded from the run. Confined to the slot's thread.
  */
 final class MemoryKills {
-    /** The first may be another program's doing. */
+    /** The first kill is tolerated, because another program may have caused it. */
     private static final int TIMES = 2;
-    /** A process that lived so long in its run had what it needs. */
+    /** A process that lived this long had enough memory, so the count restarts. */
     private static final long CALM_MS = 600_000;
 
     private static final Path COUNTERS = Path.of("/proc/vmstat");
@@ -23,7 +23,7 @@ final class MemoryKills {
     private RunId run;
     private int times;
 
-    /** Processes that the kernel has ended for want of memory since the machine's start; 0 where it does not say. */
+    /** Returns the kernel's count of OOM kills since boot, or 0 if it is unavailable. */
     static long counted() {
         try {
             return Files.readAllLines(COUNTERS).stream()
@@ -38,10 +38,10 @@ final class MemoryKills {
     }
 
     /**
-     * After such an end.
+     * Records an OOM kill.
      *
-     * @param in the run that the process was in, or null
-     * @return why it should not enter the run again; empty where it may try
+     * @param in the process's run, or null
+     * @return why the worker should not rejoin the run, or an empty reason if it may
      */
     Reason refusal(RunId in, long lifeMs) {
         if (in == null) {

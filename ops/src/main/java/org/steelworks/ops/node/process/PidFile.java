@@ -12,8 +12,8 @@ import java.util.stream.Collectors;
 import org.steelworks.core.io.Disk;
 
 /**
- * The processes of a node's slots, so that its next life waits for those of this one. A line is {@code slot pid start};
- * the start time tells a process from a later one with the same pid. Owned by one thread.
+ * Records the processes of a node's slots, so that a restarted node can wait for them to exit. Each line is {@code slot
+ * pid start}, and the start time guards against pid reuse. Not thread-safe.
  */
 final class PidFile {
     static final String FILE = "workers.pids";
@@ -27,7 +27,7 @@ final class PidFile {
         this.file = dir.resolve(FILE);
     }
 
-    /** Processes of an earlier life that are still there. A line that makes no sense is of a write cut short: skipped. */
+    /** Returns the recorded processes that are still alive. Skips malformed lines, which come from truncated writes. */
     List<ProcessHandle> alive() throws IOException {
         List<ProcessHandle> alive = new ArrayList<>();
         if (!Files.exists(file)) {

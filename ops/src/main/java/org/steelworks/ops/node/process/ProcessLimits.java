@@ -5,14 +5,14 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * What the kernel lets a process have, and what to do where that is not enough. Uses classes of the JDK alone: without file
- * descriptors no others can be loaded.
+ * Checks the kernel's resource limits for this process, and gives advice if they are too low. Uses only JDK classes,
+ * because others cannot be loaded once file descriptors run out.
  */
 public final class ProcessLimits {
-    /** The class path takes 200 of them; connections, logs and the files of runs come on top. */
+    /** The class path uses 200 file descriptors. Connections, logs and run files need more. */
     static final int LEAST_FILES = 512;
 
-    /** A node with one worker takes 110, and the user's other processes count as well. */
+    /** A node with one worker uses 110 threads, and the user's other processes also count towards the limit. */
     static final int LEAST_THREADS = 256;
 
     private static final Path OWN = Path.of("/proc/self/limits");
@@ -24,20 +24,23 @@ public final class ProcessLimits {
 
     private ProcessLimits() {}
 
-    /** Why this process would fail for want of file descriptors or threads, with what to do; empty where it has enough. */
+    /**
+     * Returns an error message with advice if the limit on file descriptors or threads is too low, and otherwise an
+     * empty string.
+     */
     public static String refusal() {
         try {
             return refusal(Files.readString(OWN), "root".equals(System.getProperty("user.name")));
         } catch (IOException e) {
-            // no Linux, or no /proc: nothing is known against it
+            // Without /proc the limits are unknown, so assume that they suffice.
             return "";
         }
     }
 
     /**
-     * The same of the text of {@code /proc/PID/limits}; Java has raised its soft limit of files to the hard one.
+     * Checks the text of {@code /proc/PID/limits}. The JVM has already raised its soft file limit to the hard limit.
      *
-     * @param root whose threads the kernel does not count
+     * @param root whether the user is root, who is exempt from the thread limit
      */
     static String refusal(String limits, boolean root) {
         long files = soft(limits, OPEN_FILES);
@@ -63,7 +66,10 @@ public final class ProcessLimits {
         return Long.MAX_VALUE;
     }
 
-    /** What to do against a failure for want of file descriptors, threads or processes; empty where it is another one. */
+    /**
+     * Returns advice for a failure caused by exhausted file descriptors, threads or processes, and otherwise an empty
+     * string.
+     */
     public static String advice(Throwable failure) {
         String advice = "";
         for (Throwable each = failure; each != null && advice.isEmpty(); each = each.getCause()) {
@@ -72,7 +78,7 @@ public final class ProcessLimits {
         return advice;
     }
 
-    /** The same of what was said of it. */
+    /** Returns the advice for an error message or log text, or an empty string. */
     static String advice(String said) {
         if (said.contains("Too many open files")) {
             return "no file descriptors are left: " + MORE_FILES;

@@ -1,15 +1,16 @@
 package org.steelworks.ops.node.process;
 
 /**
- * When a worker's process is started again after its end: almost at once, then with doubling pauses; a process that
- * lived long enough makes it start over. A slot whose processes keep ending in the same way before they are up is given
- * up, for starting them again at once would not help; it is tried now and then, since a cause may go by itself.
+ * The exponential backoff for restarting a worker process. The backoff resets after a process has run long enough.
  *
- * @param firstMs pause before the first restart
- * @param longestMs longest pause
- * @param calmMs life after which earlier ends are forgotten
- * @param giveUpAfter ends in a row before the process was up, all with the same failure
- * @param againMs pause before a slot that was given up is tried
+ * <p>A slot is given up if its processes repeatedly fail in the same way during startup, because quick restarts would
+ * not help. It is still retried occasionally, since the cause may be temporary.
+ *
+ * @param firstMs the delay before the first restart
+ * @param longestMs the maximum delay
+ * @param calmMs the uptime after which the backoff resets
+ * @param giveUpAfter the number of consecutive identical startup failures after which the slot is given up
+ * @param againMs the delay before a slot that was given up is retried
  */
 record RestartSchedule(long firstMs, long longestMs, long calmMs, int giveUpAfter, long againMs) {
     static final RestartSchedule DEFAULT = new RestartSchedule(100, 10_000, 30_000, 5, 300_000);
@@ -21,27 +22,27 @@ record RestartSchedule(long firstMs, long longestMs, long calmMs, int giveUpAfte
     }
 
     /**
-     * How a process ended.
+     * A process exit.
      *
-     * @param failure one sentence; equal for equal failures
-     * @param wasUp whether it had reported itself up
+     * @param failure a one-sentence description, identical for identical failures
+     * @param wasUp whether the process had reported that it was up
      */
     record End(String failure, boolean wasUp, long lifeMs) {}
 
     /**
-     * Ends so far.
+     * The recent exits.
      *
-     * @param rapid in a row without a calm life between
-     * @param same in a row before being up, with {@code failure}
+     * @param rapid the number of consecutive exits since the backoff was reset
+     * @param same the number of consecutive startup failures that equal {@code failure}
      */
     record History(int rapid, int same, String failure) {
         static final History NONE = new History(0, 0, "");
     }
 
     /**
-     * What to do.
+     * The restart decision.
      *
-     * @param restart false: give the slot up, and try it after the pause
+     * @param restart false to give up the slot, and retry it after the pause
      */
     record Decision(boolean restart, long pauseMs, History history) {}
 

@@ -4,21 +4,21 @@ import java.io.IOException;
 import java.util.List;
 import org.steelworks.core.io.ChildProcess;
 
-/** Signals to processes of this machine. */
+/** Sends POSIX signals to local processes. */
 public final class Signals {
     private Signals() {}
 
-    /** Sends one to each, in their order. */
+    /** Sends a signal to each process, in list order. */
     public static void send(String signal, List<ProcessHandle> processes) throws IOException {
         for (ProcessHandle process : processes) {
-            // the id of one that has ended may be another's by now
+            // The pid of an exited process may have been reused.
             if (process.isAlive()) {
                 send(signal, process.pid());
             }
         }
     }
 
-    /** Sends one; a process that has ended is no error. */
+    /** Sends a signal. Does nothing if the process has exited. */
     public static void send(String signal, long pid) throws IOException {
         if (ProcessHandle.of(pid).isEmpty()) {
             return;

@@ -9,9 +9,9 @@ import org.steelworks.core.protocol.SlotProtocol;
 import org.steelworks.core.protocol.WorkerProtocol;
 import org.steelworks.core.reason.Reason;
 
-/** Which run a slot serves and who speaks for it. Owned by the slot's thread. */
+/** Tracks the run that has claimed a slot, and that run's coordinator. Confined to the slot's thread. */
 final class SlotClaim {
-    /** A run whose coordinator is gone for so long gives way to another run that wants the slot. */
+    /** If a run's coordinator has been gone this long, another run may take over the slot. */
     static final long ORPHAN_NS = 30_000_000_000L;
 
     /** What to do with a claim. */
@@ -30,7 +30,7 @@ final class SlotClaim {
     private boolean orphan;
     private long orphanNs;
 
-    /** @param leaves whether a run may leave this node for another whose folders are not the same */
+    /** @param leaves whether a run may move from this node to one that does not share its folders */
     SlotClaim(WorkerId worker, ActorRef<SlotProtocol.ToSlot> slot, boolean leaves) {
         this.worker = worker;
         this.slot = slot;
@@ -42,7 +42,8 @@ final class SlotClaim {
             return Answer.TAKE;
         }
         if (coordinator == null && !orphan) {
-            // while the node was outside the cluster, the run's coordinator had no chance to claim the slot again
+            // Start the timeout only now. The coordinator could not renew its claim while the node was outside the
+            // cluster.
             orphan = true;
             orphanNs = nowNs;
         }
@@ -126,14 +127,14 @@ final class SlotClaim {
     }
 
     /**
-     * Whether the run's folders are on another machine, or may be one day, as far as the slot's process knows: the one that coordinated the run
-     * when the slot was taken. The process keeps its folders when the coordinator moves.
+     * Whether the process uses local copies of the run's files, because the run's folders are on another machine or may
+     * move there. This is decided when the slot is claimed, and does not change if the coordinator moves.
      */
     boolean isFromElsewhere() {
         return setup != null && elsewhere;
     }
 
-    /** Who speaks for the run, or null where it serves none or the run has not claimed it again. */
+    /** The run's coordinator, or null if there is no run or the run has not renewed its claim. */
     ActorRef<SlotProtocol.FromSlot> coordinator() {
         return coordinator;
     }

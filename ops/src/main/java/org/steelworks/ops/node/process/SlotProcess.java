@@ -18,11 +18,11 @@ import org.steelworks.ops.node.process.WorkerActor.Command;
 /**
  * Keeps the process of one slot running. Used on the thread of the slot's actor.
  *
- * <p>States: STARTING → up → BACKOFF (it ended) → STARTING …, or FAILED when it keeps ending alike before it is up. A failed slot is
- * tried again now and then, and on request.
+ * <p>States: STARTING → up → BACKOFF (after an exit) → STARTING …, or FAILED after repeated identical startup failures.
+ * A failed slot is retried occasionally, and on request.
  */
 final class SlotProcess {
-    /** A process that is not up so long after its start is killed; on a busy machine the start takes a minute. */
+    /** A process that is not up within this time is killed. Startup can take a minute on a busy machine. */
     private static final Duration UP_WITHIN = Duration.ofMinutes(3);
 
     private static final Duration REATTACH_AGAIN = Duration.ofMillis(250);
@@ -38,7 +38,7 @@ final class SlotProcess {
 
     record ReattachAgain() implements Command {}
 
-    /** What the rest of the slot learns about the process. */
+    /** Receives the process's lifecycle events. */
     interface Listener {
         void starting();
 
@@ -72,7 +72,7 @@ final class SlotProcess {
     private Reason killedBecause = Reason.NONE;
     private Reason lastFailure = Reason.NONE;
     private Instant lastProgress;
-    /** Given up: a process that runs is a try, of which nobody hears before it is up. */
+    /** Whether the slot is given up. It then stays FAILED and unlisted until a retried process is up. */
     private boolean givenUp;
 
     private long staleFrames;
@@ -279,7 +279,7 @@ final class SlotProcess {
         start();
     }
 
-    /** Runs may claim a slot that was given up. */
+    /** Makes a slot that was given up available to runs again. */
     private void back() {
         if (givenUp) {
             givenUp = false;
@@ -287,7 +287,10 @@ final class SlotProcess {
         }
     }
 
-    /** Leaves a process that is up to the slot's next actor, and ends any other. */
+    /**
+     * Hands a running process over to the slot's next actor. Kills the process instead if it was never up or is being
+     * killed.
+     */
     void keep(KeptWorkers kept, SlotClaim claim) {
         if (processActor == null || !killedBecause.isEmpty()) {
             end();

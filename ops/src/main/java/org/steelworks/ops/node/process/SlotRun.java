@@ -18,8 +18,8 @@ import org.steelworks.ops.node.process.WorkerActor.Command;
 import org.steelworks.ops.transfer.copy.RunCopies;
 
 /**
- * A slot's part in a run: it takes the run's claim, has the process open the run, and passes messages between process and coordinator. The
- * claim outlives both. Used on the thread of the slot's actor.
+ * Manages a slot's participation in a run: accepts the run's claim, makes the process open the run, and relays messages
+ * between the process and the coordinator. The claim survives restarts of both. Used on the thread of the slot's actor.
  */
 final class SlotRun {
     /** A process that opens a run is killed after this long without progress. */
@@ -50,13 +50,16 @@ final class SlotRun {
     private final Runnable changed;
     private final MemoryKills memoryKills = new MemoryKills();
     private GpuFaults gpuFaults = new GpuFaults();
-    /** What the process said last of links that do not open, or null. It is a failure once a run lets the slot go for it. */
+    /**
+     * The process's last report of unreachable peers, or null. It becomes the slot's failure if a run releases the slot
+     * for that reason.
+     */
     private Reason linkTrouble;
 
     private boolean offered;
     private long generation;
     private long step;
-    /** When the process was told to open its run, or last made progress with that. */
+    /** When the process was asked to open its run, or last made progress in opening it. */
     private long enteredNs;
 
     private Progress opening = Progress.NONE;
@@ -115,7 +118,7 @@ final class SlotRun {
         gpuFaults = new GpuFaults();
     }
 
-    // ---- what coordinators say
+    // ---- messages from coordinators
 
     void onToSlot(SlotProtocol.ToSlot message) {
         if (message instanceof SlotProtocol.Claim wanted) {
@@ -145,12 +148,12 @@ final class SlotRun {
         }
     }
 
-    /** Its owner may look here, and not at the cluster. */
+    /** Logs an exclusion locally, because the machine's owner may read this log instead of the cluster's status. */
     private void takesNoPart(RunId run, String reason) {
         context.getLog().warn("worker {} takes no part in run {}: {}", worker, run, reason);
     }
 
-    /** Where the process is in its run, as far as this slot hears. */
+    /** Tracks the process's generation and step from the messages that are relayed to it. */
     private void passed(WorkerProtocol.ToWorker message) {
         if (message instanceof WorkerProtocol.Enter enter) {
             boolean other = generation != enter.plan().generation().number();
@@ -164,7 +167,10 @@ final class SlotRun {
         }
     }
 
-    /** A plan whose files are not here yet is skipped: it is sent again until it is answered. */
+    /**
+     * Returns false, and starts a fetch, if the message is a plan whose files are not local yet. The plan can be
+     * dropped, because the coordinator resends it until it is answered.
+     */
     private boolean hasFiles(WorkerProtocol.ToWorker message) {
         if (!(message instanceof WorkerProtocol.Enter enter) || !claim.isFromElsewhere()) {
             return true;
@@ -215,7 +221,7 @@ final class SlotRun {
         if (process.isUp()) {
             process.tell(new WorkerProtocol.Leave(claim.run(), reason));
         } else if (process.wasUp()) {
-            // a kept process that has not answered yet cannot be told to drop its state
+            // A kept process that has not reattached yet cannot receive Leave, so kill it to drop its state.
             process.kill(Reason.plain(reason));
         }
         if (claim.coordinator() != null) {
@@ -254,7 +260,7 @@ final class SlotRun {
         claim.coordinatorGone(gone.coordinator(), System.nanoTime());
     }
 
-    // ---- what the process says
+    // ---- messages from the process
 
     void onFromProcess(WorkerProtocol.FromWorker message) {
         Member member = message instanceof WorkerProtocol.FromMember from ? from.member() : null;
@@ -293,7 +299,7 @@ final class SlotRun {
         }
     }
 
-    /** Tells the slot's run of a refusal, unless it is empty. */
+    /** Reports a non-empty refusal to the slot's run, and returns whether there was one. */
     private boolean refuses(Reason refusal) {
         if (!refusal.isEmpty()) {
             process.failed(refusal);

@@ -5,18 +5,18 @@ import org.steelworks.core.id.WorkerId;
 import org.steelworks.core.reason.Reason;
 
 /**
- * A worker slot as its node sees it now.
+ * The current status of a worker slot.
  *
- * @param pid of its process, 0 where there is none
- * @param incarnation of that process
- * @param restarts of the slot in this life of its node
- * @param run it serves, or empty
- * @param lastFailure how the last process ended, or empty
- * @param lastProgress when the process last said something, or null
- * @param staleFrames that the process dropped since its start
- * @param nativeArrays that it has open
- * @param generation of the run that it was last told to enter, 0 for none
- * @param step of the run that it was last told is recorded
+ * @param pid the process id, or 0 if there is no process
+ * @param incarnation the incarnation of that process
+ * @param restarts the number of restarts since the node started
+ * @param run the current run, or empty
+ * @param lastFailure why the last process exited, or empty
+ * @param lastProgress the time of the process's last message, or null
+ * @param staleFrames the number of stale frames that the process has dropped
+ * @param nativeArrays the number of live tensors in the process
+ * @param generation the last generation that the process was asked to enter, or 0 for none
+ * @param step the last step that the coordinator reported as recorded
  */
 public record SlotStatus(
         WorkerId worker,
@@ -31,17 +31,16 @@ public record SlotStatus(
         long nativeArrays,
         long generation,
         long step) {
-    /** States of a slot. */
     public enum State {
         /** The process runs but has not reported itself up. */
         STARTING,
-        /** Up, serving nobody. */
+        /** Up, but not in a run. */
         IDLE,
         /** Up, serving a run. */
         IN_RUN,
         /** The process ended; the next one is about to start. */
         BACKOFF,
-        /** Given up until somebody asks for a restart. */
+        /** Given up after repeated startup failures. Retried occasionally and on request. */
         FAILED,
         /** Up, but its node is drained: it serves no run. */
         DRAINED

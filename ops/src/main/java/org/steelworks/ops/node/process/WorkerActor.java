@@ -29,7 +29,6 @@ import org.steelworks.ops.transfer.copy.RunCopies;
 public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
     private static final Duration DRAIN_AGAIN = Duration.ofMillis(250);
 
-    /** Messages. */
     public sealed interface Command
             permits Kill,
                     Restart,
@@ -46,13 +45,13 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
                     SlotRun.Sent,
                     SlotRun.CoordinatorGone {}
 
-    /** Kill the process, as a fault would; it is started again. */
+    /** Kills the process, as a fault would. The process is then restarted. */
     public record Kill(Reason reason) implements Command {}
 
-    /** Start the process anew: one that runs is killed first, a slot that was given up is tried again. */
+    /** Restarts the process, killing it first if it is running. Also retries a slot that was given up. */
     public record Restart() implements Command {}
 
-    /** Leave the run and serve none, or be there for runs again. */
+    /** Drains the slot, so that it leaves its run and accepts no other, or makes it available again. */
     record Drain(boolean drained) implements Command {}
 
     private record ToSlot(SlotProtocol.ToSlot message) implements Command {}
@@ -61,9 +60,9 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
 
     private record DrainAgain() implements Command {}
 
-    /** Whom the slot tells of itself. */
+    /** Receives the slot's status. */
     interface Reports {
-        /** The slot changed; called on the actor's thread, must return at once. */
+        /** Called on the actor's thread after each change. Must not block. */
         void changed(SlotStatus status);
     }
 
@@ -77,7 +76,6 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
     private final SlotRun run;
     private boolean drained;
 
-    /** A slot's behaviour. */
     static Behavior<Command> create(
             WorkerSettings settings,
             WorkerStreams streams,
@@ -212,7 +210,7 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
         return this;
     }
 
-    /** The slot stays listed until its run has released it, because the run would take it for lost. */
+    /** The slot stays registered until its run has released it. Otherwise the run would treat the worker as lost. */
     private Behavior<Command> continueDraining() {
         if (!drained) {
             return this;

@@ -17,12 +17,12 @@ import org.steelworks.ops.platform.machine.WorkerJvm;
 /**
  * The command line of one worker process.
  *
- * @param arguments with the Java binary first
- * @param environment variables set on top of the node's own
- * @param log where its output goes
+ * @param arguments the command, starting with the Java binary
+ * @param environment the variables to set in addition to the node's
+ * @param log the file that receives the output
  */
 record WorkerCommand(List<String> arguments, Map<String, String> environment, Path log) {
-    /** A log beyond this size is moved aside before the next start; one older log is kept. */
+    /** A log above this size is rotated before the next start. One older log is kept. */
     private static final long MAX_LOG_BYTES = 16L << 20;
 
     WorkerCommand {
@@ -33,16 +33,16 @@ record WorkerCommand(List<String> arguments, Map<String, String> environment, Pa
     /**
      * Builds the command.
      *
-     * @param nodeActor serialised path of the actor that the process reports to
-     * @param stream where the process receives frames
+     * @param nodeActor the serialized path of the actor that the process reports to
+     * @param stream the id of the Aeron stream on which the process receives frames
      */
     static WorkerCommand of(WorkerSettings settings, WorkerId worker, long incarnation, int stream, String nodeActor) {
         int slot = worker.slot();
         Path log = settings.log(slot);
         List<String> flags = new ArrayList<>(settings.jvmFlags());
-        // without heap a thread would end alone, and the others wait for it
+        // Otherwise an OutOfMemoryError would kill only one thread, and the others would wait for it.
         flags.add("-XX:+ExitOnOutOfMemoryError");
-        // a percent sign would begin a place holder
+        // Escape percent signs, which the JVM reads as placeholders.
         flags.add("-XX:ErrorFile="
                 + log.resolveSibling("worker-" + slot + "-crash.log").toString().replace("%", "%%"));
         List<String> arguments = WorkerJvm.command(settings.heapMb(), settings.directMb(), flags, settings.mainClass());
@@ -59,7 +59,7 @@ record WorkerCommand(List<String> arguments, Map<String, String> environment, Pa
         return new WorkerCommand(arguments, environment, log);
     }
 
-    /** Where the output of the next process begins in the log, which is moved aside where it is long. */
+    /** Rotates the log if it is too large, and returns the offset at which the next process's output begins. */
     long prepareLog() throws IOException {
         if (Files.exists(log) && Files.size(log) > MAX_LOG_BYTES) {
             Files.move(log, log.resolveSibling(log.getFileName() + ".1"), StandardCopyOption.REPLACE_EXISTING);

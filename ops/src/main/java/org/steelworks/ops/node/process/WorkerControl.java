@@ -12,54 +12,58 @@ import org.apache.pekko.actor.typed.receptionist.ServiceKey;
 import org.steelworks.core.id.WorkerId;
 
 /**
- * What people ask of worker processes, from any node of the cluster. Each node's supervisor of workers is found under
- * the key of its node, so a wish goes to the node that it names.
+ * Sends operator requests for workers from any node of the cluster. Each node's {@link WorkerSupervisor} is registered
+ * under its own key, so a request goes to the node that it names.
  */
 public final class WorkerControl {
     private static final Duration PATIENCE = Duration.ofSeconds(10);
 
-    /** To a node's supervisor of workers. */
+    /** A request to a node's worker supervisor. */
     public sealed interface Wish extends Message {}
 
-    /** What goes between nodes; bound to Jackson CBOR. */
+    /** Marks the messages that are sent between nodes. They are serialized with Jackson CBOR. */
     public interface Message {}
 
     /**
-     * Start a worker's process anew: one that runs is killed first, a slot that was given up is tried again.
+     * Restarts a worker's process, killing it first if it is running. Also retries a slot that was given up.
      *
-     * @param worker such as {@code node-1/w0}
+     * @param worker the worker id, such as {@code node-1/w0}
      */
     public record Restart(String worker, ActorRef<Answer> replyTo) implements Wish {}
 
     /**
-     * Have a node's workers leave their runs and serve none (drained), or serve again. Outlives a restart of the node.
+     * Drains a node, so that its workers leave their runs and accept no others, or undoes that. Persists across node
+     * restarts.
      *
-     * @param node its name
+     * @param node the node's name
      */
     public record Drain(String node, boolean drained, ActorRef<Answer> replyTo) implements Wish {}
 
-    /** Drain a node that is about to stop, for this start only. The answer is done once no worker is in a run. */
+    /**
+     * Drains a node that is about to stop, without persisting that. The reply has {@code done} set if no worker is in a
+     * run.
+     */
     public record Leave(ActorRef<Answer> replyTo) implements Wish {}
 
     /**
-     * What became of a wish.
+     * The outcome of a request.
      *
-     * @param done false: nothing was changed
-     * @param reason one sentence for people
+     * @param done false if the request was refused, or for {@link Leave} is not complete yet
+     * @param reason a human-readable sentence
      */
     public record Answer(boolean done, String reason) implements Message {}
 
     private WorkerControl() {}
 
-    /** Under which the supervisor of a node's workers is registered. */
+    /** The receptionist key of a node's worker supervisor. */
     public static ServiceKey<Wish> key(String node) {
         return ServiceKey.create(Wish.class, "workers-of-" + node);
     }
 
     /**
-     * Restarts a worker wherever it is. Fails only where its node does not answer in time.
+     * Restarts a worker on any node. The result fails only if that node does not reply in time.
      *
-     * @param worker such as {@code node-1/w0}
+     * @param worker the worker id, such as {@code node-1/w0}
      */
     public static CompletionStage<Answer> restart(ActorSystem<?> system, String worker) {
         String node;
@@ -72,12 +76,12 @@ public final class WorkerControl {
         return ask(system, node, replyTo -> new Restart(worker, replyTo), false);
     }
 
-    /** Drains a node, or has its workers serve again. Fails only where it does not answer in time. */
+    /** Drains or undrains a node. The result fails only if the node does not reply in time. */
     public static CompletionStage<Answer> drain(ActorSystem<?> system, String node, boolean drained) {
         return ask(system, node, replyTo -> new Drain(node, drained, replyTo), false);
     }
 
-    /** Sends {@link Leave}. It is also done if the node has no workers. */
+    /** Sends {@link Leave}. A node without workers counts as done. */
     public static CompletionStage<Answer> leave(ActorSystem<?> system, String node) {
         return ask(system, node, Leave::new, true);
     }

@@ -10,7 +10,9 @@ import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.gpu.tensor.DeviceFault;
 import org.steelworks.ops.platform.machine.CudaDevices;
 
-/** One process of a slot: started, alive, ended. Closing its standard input asks it to end; killing does not ask. */
+/**
+ * A handle to one worker process of a slot. The process exits when its standard input is closed, or it can be killed.
+ */
 public final class WorkerProcess {
     private static final int TAIL_LINES = 5;
     private static final int SIGNALS_FROM = 128;
@@ -63,9 +65,9 @@ public final class WorkerProcess {
     }
 
     /**
-     * One sentence on how it ended; with its last words where it was not killed.
+     * Describes why the process exited. Includes the tail of its log for an unexpected exit.
      *
-     * @param killedBecause why its node killed it; empty if it did not
+     * @param killedBecause why its node killed it, or empty if it did not
      */
     Reason describe(int exitCode, Reason killedBecause) {
         if (!killedBecause.isEmpty()) {
@@ -95,12 +97,15 @@ public final class WorkerProcess {
         return how.and(Reason.plain(advice)).with(ReasonCode.LOG_TAIL.of(command.log(), words));
     }
 
-    /** Whether the kernel ended it for want of memory, which it says of no single process; a kill by the node looks alike. */
+    /**
+     * Whether the process was probably OOM-killed. The kernel's counter is machine-wide, so a kill by the node can look
+     * the same.
+     */
     boolean lackedMemory(int exitCode) {
         return exitCode == SIGNALS_FROM + SIGKILL && MemoryKills.counted() > memoryKills;
     }
 
-    /** The error of its GPU that ended it, if that was the cause. */
+    /** Returns the GPU error that ended the process, if that was the cause. */
     Optional<DeviceFault> gpuFault(int exitCode) {
         if (exitCode != GPU_FAULT) {
             return Optional.empty();
@@ -116,16 +121,21 @@ public final class WorkerProcess {
     /** Exit code of a process whose GPU failed or ran out of memory. */
     public static final int GPU_FAULT = 76;
 
-    /** Begins the last line of such a process, which gives the error. */
+    /** The prefix of the log line in which a process reports its GPU error before exiting. */
     public static final String GPU_FAULT_LINE = "GPU fault: ";
 
-    /** Exit code of a process whose node let it down, as by a media driver that was held up. */
+    /** Exit code of a process that lost its node, for example because the media driver stalled. */
     public static final int NODE_LOST = 75;
 
-    /** Exit code of a process that is replaced because its next run takes another build of libtorch. It is no failure. */
+    /**
+     * Exit code of a process that is replaced because its next run needs another build of libtorch. This is not a
+     * failure.
+     */
     public static final int OTHER_LIBTORCH = 77;
 
-    /** Whether a process with this exit code ended by a fault of its own. */
+    /**
+     * Whether the exit code indicates a crash of the process itself, rather than a kill, a GPU fault or a lost node.
+     */
     static boolean byItself(int exitCode) {
         return exitCode != NODE_LOST
                 && exitCode != GPU_FAULT
@@ -134,7 +144,7 @@ public final class WorkerProcess {
                 && exitCode != SIGNALS_FROM + SIGINT;
     }
 
-    /** What is the same about ends of the same cause, whatever the words. */
+    /** Returns a description that depends only on the exit code, for detecting repeated failures. */
     static String kind(int exitCode) {
         return "its process ended with code " + exitCode;
     }

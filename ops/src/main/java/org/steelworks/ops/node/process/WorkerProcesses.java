@@ -6,28 +6,29 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
 
-/** Tells workers from other processes of this machine. */
+/** Identifies the worker processes on this machine. */
 public final class WorkerProcesses {
     private static final String NODE_CLASS = "org.steelworks.ops.cli.SteelMain";
 
     private WorkerProcesses() {}
 
-    /** Whether that process is a worker. */
     public static boolean isOne(ProcessHandle process) {
         return has(process, WorkerSettings.MAIN_CLASS);
     }
 
-    /** Whether it is the worker of that name. */
+    /** Whether the process is the worker with this id. */
     public static boolean is(ProcessHandle process, String worker) {
         return isOne(process) && has(process, "--worker", worker);
     }
 
-    /** The node that started a worker; empty once that has ended, and the worker has another parent. */
+    /**
+     * Returns the node process that started a worker, or empty if the node has exited and the worker was reparented.
+     */
     public static Optional<ProcessHandle> node(ProcessHandle worker) {
         return worker.parent().filter(parent -> has(parent, NODE_CLASS));
     }
 
-    /** Java itself does not tell long command lines. */
+    /** Reads the arguments from /proc, because Java's process API does not report long command lines. */
     private static boolean has(ProcessHandle process, String... arguments) {
         try {
             byte[] line = Files.readAllBytes(Path.of("/proc", Long.toString(process.pid()), "cmdline"));

@@ -4,19 +4,19 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * How worker processes of this node are started.
+ * The settings for starting this node's worker processes.
  *
- * @param node name of the node
- * @param dir folder of the node's files: logs go to {@code logs} in it
- * @param aeronDir folder of the node's media driver
- * @param machine name of the media driver in endpoints
- * @param udpHosts per slot {@code host:port} for traffic from other machines, empty where there is none
- * @param runsLeave whether a run may leave this node for another whose folders are not the same
- * @param threads of a worker's kernels
- * @param heapMb largest Java heap of a worker
- * @param directMb largest direct memory of a worker: all of its model's state and frames
- * @param mainClass class with the worker's main method
- * @param jvmFlags further flags, such as system properties
+ * @param node the node's name
+ * @param dir the node's folder, whose subfolder {@code logs} receives the logs
+ * @param aeronDir the folder of the node's media driver
+ * @param machine the name of the media driver in endpoints
+ * @param udpHosts each slot's {@code host:port} for traffic from other machines, or an empty string for none
+ * @param runsLeave whether a run may move from this node to one that does not share its folders
+ * @param threads the number of compute threads per worker
+ * @param heapMb the maximum Java heap of a worker
+ * @param directMb the maximum direct memory of a worker, which holds all model state and frames
+ * @param mainClass the worker's main class
+ * @param jvmFlags extra JVM flags, such as system properties
  */
 public record WorkerSettings(
         String node,

@@ -5,8 +5,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.steelworks.core.aeron.StreamPlan;
 
 /**
- * Inbox streams of worker processes: none is used twice in the life of a media driver. So there is one for each driver,
- * and it outlives actors and actor systems as the driver does. Thread-safe.
+ * Allocates the inbox stream ids of worker processes. An id is never reused during the lifetime of a media driver. Each
+ * driver therefore has one instance, which outlives actors and actor systems like the driver does. Thread-safe.
  */
 public final class WorkerStreams {
     private final Map<Integer, Integer> starts = new ConcurrentHashMap<>();

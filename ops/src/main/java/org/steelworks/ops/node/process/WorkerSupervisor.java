@@ -27,20 +27,20 @@ import org.steelworks.ops.jobs.eval.EvalHost;
 import org.steelworks.ops.transfer.copy.RunCopies;
 
 /**
- * Owns the worker slots of a node: waits until the processes of an earlier life of the node are gone, then starts one
- * {@link WorkerActor} per slot. Its end ends all of them; their processes wait in {@link KeptWorkers}.
+ * Owns the worker slots of a node. Waits until the workers left over from the node's previous process have exited, and
+ * then starts one {@link WorkerActor} per slot. When the supervisor stops, those actors stop too and leave their
+ * processes in {@link KeptWorkers}.
  *
- * <p>Writes the pid file: spawn on the blocking dispatcher.
+ * <p>Writes the pid file, so spawn it on the blocking dispatcher.
  */
 public final class WorkerSupervisor extends AbstractBehavior<WorkerSupervisor.Command> {
 
-    /** Workers end within 1 s of their node; those that do not in this time are killed. */
+    /** Workers normally exit within 1 s of their node. Leftover workers are killed after this timeout. */
     private static final Duration OLD_END_WITHIN = Duration.ofSeconds(3);
 
-    /** Messages. */
     public sealed interface Command {}
 
-    /** Kill a slot's process, as a fault would; answered false where there is no such slot. */
+    /** Kills a slot's process, as a fault would. The reply is false if the slot does not exist. */
     public record KillWorker(int slot, ActorRef<Boolean> replyTo) implements Command {}
 
     private record Changed(SlotStatus status) implements Command {}
@@ -67,12 +67,12 @@ public final class WorkerSupervisor extends AbstractBehavior<WorkerSupervisor.Co
     private boolean drained;
 
     /**
-     * The node's worker slots.
+     * Creates the supervisor.
      *
-     * @param streams of the node's media driver
-     * @param kept processes of the node's previous actor system, and those of this one after its end
-     * @param clock wall clock: incarnations grow with it, over restarts of the node too
-     * @param watcher hears of every change on the supervisor's thread; must return at once
+     * @param streams the stream allocator of the node's media driver
+     * @param kept supplies the processes of the previous actor system, and receives those of this one when it stops
+     * @param clock the wall clock, which keeps incarnation numbers increasing across node restarts
+     * @param watcher receives every status change on the supervisor's thread, and must not block
      */
     public static Behavior<Command> create(
             WorkerSettings settings,
@@ -133,7 +133,7 @@ public final class WorkerSupervisor extends AbstractBehavior<WorkerSupervisor.Co
                 .build();
     }
 
-    // ---- the node's earlier life
+    // ---- workers left over from the node's previous process
 
     private void awaitOld() {
         if (!old.isEmpty()) {
@@ -210,7 +210,7 @@ public final class WorkerSupervisor extends AbstractBehavior<WorkerSupervisor.Co
         return this;
     }
 
-    // ---- what people ask
+    // ---- operator requests
 
     private Behavior<Command> onWished(Wished wished) {
         if (wished.wish() instanceof WorkerControl.Restart restart) {

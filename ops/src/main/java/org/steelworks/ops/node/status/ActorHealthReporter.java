@@ -17,14 +17,15 @@ import org.steelworks.ops.platform.health.ActorView;
 import org.steelworks.ops.platform.health.CountedMailboxes;
 
 /**
- * Tells all status boards of the cluster how one node's actors are, twice a second where something changed. Progress and
- * mailbox alone are told every two seconds; a board that is new hears everything; an actor that ended is told once.
+ * Reports the health of a node's actors to all status boards. It checks for changes twice a second, but reports mere
+ * progress and small mailbox changes only every two seconds. A new board receives the latest state of every actor. A
+ * stopped actor is reported once.
  */
 public final class ActorHealthReporter extends AbstractBehavior<ActorHealthReporter.Command> {
     private static final Duration LOOK_EVERY = Duration.ofMillis(500);
     private static final long QUIET_MS = 2_000;
 
-    /** Only its own ticks and listings. */
+    /** Internal messages only: timer ticks and receptionist listings. */
     public sealed interface Command {}
 
     private record Look() implements Command {}

@@ -5,28 +5,28 @@ import org.steelworks.core.reason.Reason;
 import org.steelworks.core.spec.Keyed;
 
 /**
- * One way in which the cluster needs a person, now.
+ * An alert: a current problem that needs an operator.
  *
- * @param kind what is wrong
- * @param subject job, worker, node or path that it is about; empty for the cluster
- * @param sinceMs wall-clock time, milliseconds since 1970
- * @param words what fills the places of the kind's sentences, in their order
- * @param detail why, in the words of whoever noticed it; may be empty
+ * @param kind the type of problem
+ * @param subject the affected job, worker, node or path, or empty for the whole cluster
+ * @param sinceMs when the problem began, in epoch milliseconds
+ * @param words the arguments of the kind's message templates
+ * @param detail the cause as it was reported, possibly empty
  */
 public record Attention(Kind kind, String subject, long sinceMs, List<String> words, Reason detail) {
     public Attention {
         words = List.copyOf(words);
     }
 
-    /** How soon somebody should come. */
+    /** How quickly an operator should respond. */
     public enum Severity {
-        /** Work stands still, or is about to be lost. */
+        /** Work is blocked, or is about to be lost. */
         URGENT,
-        /** It goes on, but not for ever, or not as well as it could. */
+        /** Work continues, but is degraded or will stop eventually. */
         SOON
     }
 
-    /** What can be wrong, worst first. */
+    /** The types of alerts, most severe first. */
     public enum Kind implements Keyed {
         NO_SCHEDULER(Severity.URGENT),
         SCHEDULER_REFUSES(Severity.URGENT),

@@ -14,18 +14,21 @@ import org.steelworks.ops.platform.machine.ByteSize;
 import org.steelworks.ops.platform.machine.NodeFigures;
 
 /**
- * Whether the cluster needs a person, and for what: worst first, then the oldest. What mends itself within a minute or so
- * is left out, so that a name in the list is worth getting up for.
+ * Derives the cluster's alerts, sorted by severity and then oldest first. Problems that resolve themselves within about
+ * a minute are omitted, so that every alert deserves a response.
  */
 final class AttentionRule {
-    /** The scheduler speaks every 5 s. */
+    /** The scheduler reports every 5 s. */
     static final long SCHEDULER_SILENT_MS = 15_000;
-    /** A job may wait so long for something that the cluster mends by itself, such as a worker's restart. */
+    /** How long a job may wait without an alert, for example for a worker to restart. */
     static final long WAITS_MS = 60_000;
-    /** Ends of one worker's process within this time are counted together. */
+    /** The window in which a worker's restarts are counted. */
     static final long RESTARTS_WITHIN_MS = 600_000;
 
-    /** More than a message takes, also one that waited for a new reader until the next. */
+    /**
+     * The tolerated clock skew. It exceeds a message's delay, including that of a reading that is replayed to a new
+     * board.
+     */
     private static final long CLOCK_MS = 10_000;
 
     private static final int MANY_ENDS = 5;
@@ -71,7 +74,9 @@ final class AttentionRule {
         return List.copyOf(rule.found);
     }
 
-    /** {@code now}, each with the time at which it was first found: {@code before} is what was found last. */
+    /**
+     * Returns the alerts in {@code now}, keeping the earlier start time of those that were already in {@code before}.
+     */
     static List<Attention> lasting(List<Attention> before, List<Attention> now) {
         return now.stream()
                 .map(one -> before.stream()

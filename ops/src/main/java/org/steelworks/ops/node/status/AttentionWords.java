@@ -6,7 +6,7 @@ import java.util.Properties;
 import java.util.Set;
 import org.steelworks.core.io.Resources;
 
-/** What an {@link Attention} says in one language: a sentence, and what to do. */
+/** The texts of an {@link Attention} in one language: a description and advice. */
 public final class AttentionWords {
     /** The language of the API and the command line. */
     public static final AttentionWords ENGLISH = new AttentionWords("en");
@@ -15,17 +15,17 @@ public final class AttentionWords {
 
     private final Properties words;
 
-    /** @param tag of a language that there are words for, such as {@code zh} */
+    /** @param tag the tag of a supported language, such as {@code zh} */
     public AttentionWords(String tag) {
         this.words = Resources.properties(AttentionWords.class, "attention_" + tag + ".properties");
     }
 
-    /** What is wrong. */
+    /** Describes the problem. */
     public String sentence(Attention attention) {
         return say(attention.kind().key(), attention);
     }
 
-    /** What a person does about it. */
+    /** Describes how to fix the problem. */
     public String toDo(Attention attention) {
         return say(attention.kind().key() + TO_DO, attention);
     }

@@ -14,7 +14,10 @@ import org.steelworks.core.node.JoinRefusals;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.ops.platform.machine.NodeFigures;
 
-/** What a board remembers beside the latest of everything: since when things are so. Owned by the board's thread. */
+/**
+ * Tracks what a status board needs besides the latest values, mainly how long each condition has lasted. Confined to
+ * the board's thread.
+ */
 final class BoardHistory {
     private static final int MAX_ENDS = 50;
 
@@ -83,7 +86,7 @@ final class BoardHistory {
         workerEnds.remove(id);
     }
 
-    /** Names of nodes that were members and are none now. */
+    /** Updates the reachability of the members, and returns the names of the nodes that are no longer members. */
     Set<String> members(List<ClusterView.Member> before, List<ClusterView.Member> now, long nowMs) {
         Set<String> gone = new HashSet<>();
         for (ClusterView.Member member : before) {

@@ -15,16 +15,15 @@ import org.apache.pekko.actor.typed.javadsl.Receive;
 import org.apache.pekko.actor.typed.receptionist.Receptionist;
 
 /**
- * Tells all status boards of the cluster what one node has to say. A board that is new hears the last word of each worker
- * and of the node, and the last events.
+ * Broadcasts a node's updates to all status boards. A new board receives the latest status of the node and of each
+ * worker, and the recent events.
  */
 public final class BoardPost extends AbstractBehavior<BoardPost.Command> {
     private static final int KEPT_EVENTS = 100;
 
-    /** Messages. */
     public sealed interface Command {}
 
-    /** Pass this on. */
+    /** Broadcasts an update. */
     public record Tell(StatusBoard.Update update) implements Command {}
 
     private record Boards(Set<ActorRef<StatusBoard.Command>> actors) implements Command {}
@@ -40,7 +39,7 @@ public final class BoardPost extends AbstractBehavior<BoardPost.Command> {
         context.getSystem().receptionist().tell(Receptionist.subscribe(StatusBoard.KEY, listings));
     }
 
-    /** One per node. */
+    /** Creates the actor. Each node runs one. */
     public static Behavior<Command> create() {
         return Behaviors.setup(BoardPost::new);
     }

@@ -18,7 +18,7 @@ record BoardSource(ActorRef<StatusBoard.Command> board, ActorSystem<?> system) i
     private static final int BUFFER = 2 * StatusBoard.KEPT_CHANGES;
     private static final String FULL = "full";
 
-    /** Tells a subscriber that there are too many; its stream fails. */
+    /** Returns the marker that fails a subscriber's stream because there are too many subscribers. */
     static StatusChange full(long changeId) {
         return new StatusChange(changeId, StatusChange.Subject.RESET, FULL, null);
     }

@@ -8,7 +8,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
 
-/** Values by key, at most {@code capacity}: beyond it the oldest finished value goes, else the oldest of all. */
+/**
+ * A map with at most {@code capacity} entries. It evicts the oldest finished value, or the oldest value if none is
+ * finished.
+ */
 final class BoundedTable<V> {
     private final int capacity;
     private final Predicate<V> finished;
@@ -20,7 +23,7 @@ final class BoundedTable<V> {
         this.finished = finished;
     }
 
-    /** Whether that changed anything. */
+    /** Stores a value, and returns whether it differs from the previous one. */
     boolean put(String key, V value) {
         V before = values.put(key, value);
         if (values.size() > capacity) {

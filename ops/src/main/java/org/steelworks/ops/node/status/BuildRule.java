@@ -8,13 +8,13 @@ import java.util.Set;
 import org.steelworks.core.node.ClusterView;
 import org.steelworks.ops.platform.machine.NodeFigures;
 
-/** Which nodes run another build of the program than the control node. */
+/** Finds the nodes whose build differs from the control node's. */
 public final class BuildRule {
     private static final String CONTROL = "control";
 
     private BuildRule() {}
 
-    /** Names of such nodes; none while no control node has said what it runs. */
+    /** Returns the names of those nodes. Empty until a control node has reported its build. */
     public static Set<String> others(List<ClusterView.Member> members, List<NodeFigures> nodes) {
         Optional<String> build = members.stream()
                 .filter(member -> member.roles().contains(CONTROL))

@@ -9,17 +9,17 @@ import org.steelworks.core.reason.Reason;
 import org.steelworks.ops.platform.machine.NodeFigures;
 
 /**
- * What {@link AttentionRule} decides on.
+ * The input of {@link AttentionRule}.
  *
- * @param scheduler the last word of the job scheduler
- * @param refused nodes that the cluster does not let in
- * @param missing nodes that are not members although they never left
- * @param unreachableMs since when members are unreachable, by address
- * @param workerEnds by worker, ends of its process within {@link AttentionRule#RESTARTS_WITHIN_MS}
- * @param refusedWorkers whose workers runs go on without
- * @param slowWorkers that their runs wait for
- * @param mirrors those that fail, by job
- * @param runs by job
+ * @param scheduler the job scheduler's latest report
+ * @param refused the nodes that the cluster refuses to admit
+ * @param missing the nodes that are not members although they never left
+ * @param unreachableMs when each member became unreachable, by address
+ * @param workerEnds the number of process exits within {@link AttentionRule#RESTARTS_WITHIN_MS}, by worker
+ * @param refusedWorkers the nodes whose workers a run has excluded
+ * @param slowWorkers the workers and feeds that slow down their runs
+ * @param mirrors the failing mirrors, by job
+ * @param runs the observed history of each job, by id
  */
 record ClusterFacts(
         Scheduler scheduler,
@@ -36,12 +36,12 @@ record ClusterFacts(
         Iterable<JobView> jobs,
         Map<String, RunFacts> runs) {
     /**
-     * What the job scheduler said last.
+     * The job scheduler's latest report.
      *
-     * @param heardMs when; the board's own start before the first word
-     * @param accepting whether it takes changes
-     * @param reason why not
-     * @param sinceMs since when that is so
+     * @param heardMs when it was received, or the board's start time before the first report
+     * @param accepting whether the scheduler accepts changes
+     * @param reason why it does not accept them
+     * @param sinceMs when the scheduler entered this state
      */
     record Scheduler(long heardMs, String node, boolean accepting, Reason reason, long sinceMs) {}
 }

@@ -8,19 +8,19 @@ import org.steelworks.ops.platform.health.ActorView;
 import org.steelworks.ops.platform.machine.NodeFigures;
 
 /**
- * Everything a status page shows, at one moment.
+ * The state of the cluster at one moment, as the status pages show it.
  *
- * @param takenMs wall-clock time, milliseconds since 1970
- * @param changeId number of the newest change in it; streams of changes go on from here
- * @param members of the cluster
- * @param workers sorted by id
- * @param jobs in order of submission
- * @param actors sorted by role, then path
- * @param events newest first
- * @param nodes what nodes read of their machines, sorted by name
- * @param runs what was seen of jobs that have not ended, by id
- * @param attentions ways in which the cluster needs a person, worst first
- * @param missing nodes that are not members although they never left, sorted by name
+ * @param takenMs the time of the snapshot, in epoch milliseconds
+ * @param changeId the id of the latest included change, from which a change stream can continue
+ * @param members the cluster's members
+ * @param workers the workers, sorted by id
+ * @param jobs the jobs in submission order
+ * @param actors the actors, sorted by role, node and path
+ * @param events the recent events, newest first
+ * @param nodes the resource usage of the nodes, sorted by name
+ * @param runs the observed history of unfinished jobs, by id
+ * @param attentions the alerts, most severe first
+ * @param missing the nodes that are not members although they never left, sorted by name
  */
 public record ClusterSnapshot(
         long takenMs,
@@ -46,7 +46,7 @@ public record ClusterSnapshot(
         missing = List.copyOf(missing);
     }
 
-    /** The same, still true at that time but for what needs a person. */
+    /** Returns a copy with a new time and new alerts. */
     ClusterSnapshot at(long nowMs, List<Attention> attentionsNow) {
         return new ClusterSnapshot(
                 nowMs, changeId, members, workers, jobs, actors, events, nodes, runs, attentionsNow, missing);

@@ -4,15 +4,12 @@ import java.util.concurrent.CompletionStage;
 import org.apache.pekko.NotUsed;
 import org.apache.pekko.stream.javadsl.Source;
 
-/** Where pages and the API read the state of the cluster. Thread-safe. */
+/** Provides the state of the cluster to the dashboard and the API. Thread-safe. */
 public interface ClusterStateSource {
-    /** The state of now; fails when it does not come within a few seconds. */
+    /** Returns the current state. The result fails after a timeout of a few seconds. */
     CompletionStage<ClusterSnapshot> snapshot();
 
-    /**
-     * Changes behind the one with the number {@code after}, as they happen. A reader that is too slow is dropped: its
-     * stream fails.
-     */
+    /** Streams the changes with ids greater than {@code after}. The stream fails if its consumer is too slow. */
     Source<StatusChange, NotUsed> changes(long after);
 
     /** Stops listing a missing node, on all control nodes. Completes with false if no node of that name is missing. */

@@ -4,7 +4,10 @@ import java.util.HashMap;
 import java.util.Map;
 import org.steelworks.core.reason.Reason;
 
-/** The jobs whose mirror is behind. An entry outlasts its job, whose last checkpoint may be missing. Owned by the board's thread. */
+/**
+ * Tracks the jobs whose mirror is lagging. An entry remains after its job ends, because the last checkpoint may be
+ * missing from the mirror. Confined to the board's thread.
+ */
 final class FailingMirrors {
     private final Map<String, Failure> byJob = new HashMap<>();
 

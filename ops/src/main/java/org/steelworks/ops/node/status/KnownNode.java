@@ -5,19 +5,19 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * What control nodes remember about one node.
+ * The control nodes' record of one node.
  *
- * @param stay counts how often the node has returned. Within one stay, the state only moves forward
- * @param sinceMs wall-clock time at which the node was found missing; 0 unless it is lost
+ * @param stay a counter that increases each time the node rejoins. For a given value, the state only advances.
+ * @param sinceMs the wall-clock time at which the node was found missing, or 0 unless it is lost
  */
 public record KnownNode(String name, String address, List<String> roles, long stay, State state, long sinceMs) {
-    /** In the order in which states replace each other. */
+    /** The states in order of precedence. A later state supersedes an earlier one. */
     public enum State {
         /** The node is a member, or was one when it was last seen. */
         EXPECTED,
         /** The node disappeared without leaving the cluster. */
         LOST,
-        /** The node left the cluster in order, is drained, or was dismissed. */
+        /** The node left the cluster gracefully, is drained, or was dismissed. */
         RELEASED
     }
 

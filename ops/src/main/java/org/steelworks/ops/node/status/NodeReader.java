@@ -32,9 +32,10 @@ import org.steelworks.ops.platform.machine.SystemMemory;
 import org.steelworks.ops.platform.version.ProductVersion;
 
 /**
- * Reads every few seconds how busy and how full the machine is: processor, memory, devices, the file systems of the node
- * and of the runs there are. What cannot be read is left out. Asks disks and starts {@code nvidia-smi}: spawn on the
- * blocking dispatcher.
+ * Samples the machine's resource usage every few seconds: CPU, memory, GPUs, and the file systems of the node and of
+ * active runs. Unreadable values are omitted.
+ *
+ * <p>Queries disks and runs {@code nvidia-smi}, so spawn it on the blocking dispatcher.
  */
 public final class NodeReader extends AbstractBehavior<NodeReader.Command> {
     private static final Duration EVERY = Duration.ofSeconds(5);
@@ -46,7 +47,7 @@ public final class NodeReader extends AbstractBehavior<NodeReader.Command> {
             "--format=csv,noheader,nounits");
     private static final long SMI_SECONDS = 4;
 
-    /** Only its own ticks, and the jobs there are. */
+    /** Internal messages only: timer ticks and job updates. */
     public sealed interface Command {}
 
     private record Read() implements Command {}
@@ -83,12 +84,12 @@ public final class NodeReader extends AbstractBehavior<NodeReader.Command> {
     }
 
     /**
-     * One per node.
+     * Creates the actor. Each node runs one.
      *
      * @param dir the node's folder
-     * @param controlNodes that the cluster should have
-     * @param program that the node runs
-     * @param told hears of each reading, on the actor's thread
+     * @param controlNodes the expected number of control nodes
+     * @param program the version that the node runs
+     * @param told receives each sample, on the actor's thread
      */
     public static Behavior<Command> create(
             String node, Path dir, int controlNodes, ProductVersion program, Clock clock, Consumer<NodeFigures> told) {
@@ -152,7 +153,7 @@ public final class NodeReader extends AbstractBehavior<NodeReader.Command> {
         }
     }
 
-    /** The node's own file system, those of runs that are others, and the one in memory. */
+    /** Returns the usage of each distinct file system among the node's folder, the runs' folders and /dev/shm. */
     public static List<NodeFigures.Disk> disks(Path dir, Collection<Path> runs) {
         List<Path> paths = new ArrayList<>(List.of(dir));
         runs.stream().sorted().forEach(paths::add);
@@ -172,7 +173,7 @@ public final class NodeReader extends AbstractBehavior<NodeReader.Command> {
                     }
                 }
             } catch (IOException e) {
-                // gone between two looks, or not this node's to see
+                // The folder was just deleted, or this node cannot access it.
                 continue;
             }
         }

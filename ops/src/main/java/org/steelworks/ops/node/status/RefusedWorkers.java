@@ -7,12 +7,15 @@ import java.util.TreeMap;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
 
-/** Whose workers a run goes on without, because of their fingerprint or their memory, by run and node. Owned by the board's thread. */
+/**
+ * Tracks the workers that a run has excluded because of their fingerprint or memory, by run and node. Confined to the
+ * board's thread.
+ */
 final class RefusedWorkers {
 
     private final Map<String, Refused> all = new TreeMap<>();
 
-    /** @param sinceMs of the first one of the node */
+    /** @param sinceMs when the first worker of the node was refused */
     record Refused(String job, String node, Reason reason, long sinceMs) {}
 
     void happened(RunEvent event) {

@@ -4,16 +4,16 @@ import org.steelworks.core.reason.Reason;
 import org.steelworks.ops.platform.health.StatusMessage;
 
 /**
- * Something worth telling about a run: a line of its {@code events.jsonl}.
+ * An event of a run, corresponding to a line of its {@code events.jsonl}.
  *
- * @param timeMs wall-clock time, milliseconds since 1970
- * @param job whose run
- * @param type spelled as there, such as {@code generation}, {@code lost}, {@code non_finite}
- * @param generation null where it does not apply
- * @param worker null where it does not apply
- * @param step null where it does not apply
- * @param reason why
- * @param recoverySeconds from an exit to the next decided step, null for other events
+ * @param timeMs the time in epoch milliseconds
+ * @param job the job's id
+ * @param type the type as spelled in that file, such as {@code generation}, {@code lost} or {@code non_finite}
+ * @param generation null if not applicable
+ * @param worker null if not applicable
+ * @param step null if not applicable
+ * @param reason the cause
+ * @param recoverySeconds the time from a worker's exit to the next decided step, or null for other events
  */
 public record RunEvent(
         long timeMs,

@@ -8,20 +8,20 @@ import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
 
 /**
- * What a board has seen of a job over time; its latest view does not say it. Times are wall-clock milliseconds, 0 for
- * what was not seen.
+ * The history of a job as a status board observed it, which the job's latest view does not contain. Times are
+ * wall-clock milliseconds, or 0 if not observed.
  *
- * @param sinceMs when this was begun: the job or the board is new
- * @param step last one seen
- * @param stepMs when it was seen first
- * @param stepSeconds mean duration of a step, NaN before there are two
- * @param waitMs since when the job has waited for the same reason
- * @param checkpointMs of the newest checkpoint
- * @param checkpointStep of the same; where none was seen, the step at which the job went on, which was saved
- * @param checkpointEvery the most steps between two
- * @param failingMs since when no checkpoint was saved, though it was tried
- * @param failure why
- * @param signs what its events have said since its last step
+ * @param sinceMs when the board first saw the job in its current state
+ * @param step the latest step
+ * @param stepMs when that step was first seen
+ * @param stepSeconds the moving average of the step duration, or NaN until two steps were seen
+ * @param waitMs when the job began waiting for its current reason
+ * @param checkpointMs the time of the latest checkpoint
+ * @param checkpointStep the step of that checkpoint. If none was seen, the step from which the job resumed.
+ * @param checkpointEvery the largest number of steps between two checkpoints
+ * @param failingMs when checkpoints began to fail
+ * @param failure why they fail
+ * @param signs the signals in the run's events since its last step
  */
 public record RunFacts(
         long sinceMs,
@@ -36,7 +36,7 @@ public record RunFacts(
         Reason failure,
         RunSigns signs) {
     private static final double WEIGHT = 0.2;
-    /** Reasons that report the progress of a job and no obstacle. */
+    /** Reasons that describe progress rather than a wait. */
     private static final List<ReasonCode> GETS_ON =
             List.of(ReasonCode.PREPARE_PROGRESS, ReasonCode.EVAL_UP_TO_DATE, ReasonCode.STAGE_PROGRESS);
 
@@ -46,7 +46,11 @@ public record RunFacts(
         return new RunFacts(nowMs, 0, 0, Double.NaN, 0, 0, 0, 0, 0, Reason.NONE, RunSigns.NONE);
     }
 
-    /** After a job's view; {@code before} is the one that this replaces, or null. */
+    /**
+     * Returns the facts updated with a new view of the job.
+     *
+     * @param before the previous view, or null
+     */
     RunFacts seen(JobView before, JobView job, long nowMs) {
         boolean goesOn = before != null && before.state() == job.state();
         boolean sameWait = goesOn && !waits(job).isEmpty() && plain(waits(job)).equals(plain(waits(before)));
@@ -100,12 +104,12 @@ public record RunFacts(
                 job.step() == step ? signs : RunSigns.NONE);
     }
 
-    /** After an event of the run. */
+    /** Returns the facts updated with an event of the run. */
     RunFacts happened(RunEvent event) {
         if (event.type().equals("checkpoint")) {
             long at = event.step() == null ? 0 : event.step();
-            // saved out of turn, as before a restart, a run has no shorter interval for that, nor a longer one after a
-            // failure
+            // An unscheduled checkpoint, such as one before a restart, must not shorten the interval. A gap caused by
+            // failed checkpoints must not lengthen it.
             boolean tells = checkpointMs != 0 && failingMs == 0;
             long every = tells ? Math.max(checkpointEvery, at - checkpointStep) : checkpointEvery;
             return new RunFacts(
@@ -138,18 +142,18 @@ public record RunFacts(
                 signs.happened(event));
     }
 
-    /** A reason without its numbers: another step or worker is no other reason. */
+    /** Masks the numbers in a reason, so that reasons compare equal if only a step or worker number differs. */
     private static String plain(Reason reason) {
         return NUMBERS.matcher(reason.english()).replaceAll("0");
     }
 
-    /** Why a job does not get on; empty where it does. */
+    /** Returns why a job is waiting, or an empty reason if it is not. */
     static Reason waits(JobView job) {
         boolean told = job.state() == JobState.QUEUED || job.state().active();
         return told && GETS_ON.stream().noneMatch(job.cause()::is) ? job.cause() : Reason.NONE;
     }
 
-    /** Seconds until the last step at the present rate; null where there is none. */
+    /** Returns the seconds remaining at the current rate, or null if there is no estimate. */
     public Double secondsLeft(JobView job) {
         if (job.cleaning() != null) {
             return job.cleaning().secondsLeft();

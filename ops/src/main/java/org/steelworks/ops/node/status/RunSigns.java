@@ -3,11 +3,11 @@ package org.steelworks.ops.node.status;
 import org.steelworks.core.reason.Reason;
 
 /**
- * What a run's events have said since its last step. Times are wall-clock milliseconds, 0 for never.
+ * The signals in a run's events since its last step. Times are wall-clock milliseconds, or 0 for never.
  *
- * @param workingMs when the run last reported that its workers make progress
- * @param repeatingMs when it first reported generations that repeat for one cause
- * @param repeating the newest such report
+ * @param workingMs when the run last reported that its workers are making progress
+ * @param repeatingMs when the run first reported repeated generations with the same cause
+ * @param repeating the latest such report
  */
 public record RunSigns(long workingMs, long repeatingMs, Reason repeating) {
     static final RunSigns NONE = new RunSigns(0, 0, Reason.NONE);

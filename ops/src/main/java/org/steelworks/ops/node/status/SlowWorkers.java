@@ -6,17 +6,19 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.steelworks.core.reason.Reason;
 
-/** What the workers of a run wait for: one of them, or the feed. Owned by the board's thread. */
+/** Tracks the stragglers of each run: slow workers, or a slow feed. Confined to the board's thread. */
 final class SlowWorkers {
     private final Map<String, Slow> all = new TreeMap<>();
 
     /**
-     * @param worker null or empty for the feed
-     * @param sinceMs when that was found
+     * @param worker the worker's id, or null or empty for the feed
+     * @param sinceMs when the slowness was detected
      */
     record Slow(String job, String worker, Reason reason, long sinceMs) {}
 
-    /** A generation begins without slow workers: who still is one is found again within some steps. */
+    /**
+     * A new generation clears a run's stragglers. Workers that are still slow are detected again within a few steps.
+     */
     void happened(RunEvent event) {
         switch (event.type()) {
             case "generation" -> forgetJob(event.job());
@@ -24,7 +26,7 @@ final class SlowWorkers {
                 all.put(key(event), new Slow(event.job(), event.worker(), event.reason(), event.timeMs()));
             case "steady", "data_steady" -> all.remove(key(event));
             default -> {
-                // says nothing of how fast somebody is
+                // Other events do not concern speed.
             }
         }
     }

@@ -33,16 +33,18 @@ import org.steelworks.ops.platform.health.StatusMessage;
 import org.steelworks.ops.platform.machine.NodeFigures;
 
 /**
- * What pages and the API show: collects updates of members, workers, actors, jobs and runs in bounded memory and tells
- * subscribers each change. One per node that serves HTTP; finds the job scheduler by itself, and is found under
- * {@link #KEY} by whoever has updates. Updates may be lost or repeated; the last one of a name counts. A new board fills up
- * again from the next updates. Only the {@link NodeRoster} is stored, and boards exchange it.
+ * Holds the cluster state for the dashboard and the API. It collects updates about members, workers, actors, jobs and
+ * runs in bounded memory, and publishes each change to its subscribers.
+ *
+ * <p>Each node that serves HTTP has one board. The board subscribes to the job scheduler, and other senders find it
+ * under {@link #KEY}. Updates may be lost or repeated, and the last update for a name wins. A new board is rebuilt from
+ * subsequent updates. Only the {@link NodeRoster} is persisted and exchanged between boards.
  */
 public final class StatusBoard extends AbstractBehavior<StatusBoard.Command> {
-    /** Under which all boards of the cluster are registered. */
+    /** The receptionist key of all boards. */
     public static final ServiceKey<Command> KEY = ServiceKey.create(Command.class, "status-boards");
 
-    /** Changes that a reader may have missed and still get. */
+    /** The number of recent changes that can be replayed to a reconnecting subscriber. */
     static final int KEPT_CHANGES = 500;
 
     private static final int KEPT_EVENTS = 500;
@@ -62,7 +64,7 @@ public final class StatusBoard extends AbstractBehavior<StatusBoard.Command> {
     /** Updates and requests. */
     public sealed interface Command {}
 
-    /** What may be told from anywhere in the cluster. */
+    /** An update that any node may send. */
     public sealed interface Update extends Command, StatusMessage {}
 
     public record WorkerChanged(WorkerView worker) implements Update {}
@@ -72,7 +74,7 @@ public final class StatusBoard extends AbstractBehavior<StatusBoard.Command> {
 
     public record ActorChanged(ActorView actor) implements Update {}
 
-    /** The actor ended for good and nobody needs to see it. */
+    /** The actor has stopped permanently, and should no longer be listed. */
     public record ActorRemoved(String node, String path) implements Update {}
 
     public record JobChanged(JobView job) implements Update {}
@@ -90,14 +92,14 @@ public final class StatusBoard extends AbstractBehavior<StatusBoard.Command> {
 
     private record Share() implements Command {}
 
-    /** The members as this board's own node sees them; local. */
+    /** The members as this board's node sees them. Only sent locally. */
     public record MembersChanged(ClusterView view) implements Command {}
 
     record GetSnapshot(ActorRef<ClusterSnapshot> replyTo) implements Command {}
 
     record Subscribe(long after, ActorRef<StatusChange> subscriber) implements Command {}
 
-    /** Some things need a person because nothing happens. */
+    /** A timer tick that re-evaluates the alerts, because some are caused by the absence of updates. */
     private record Look() implements Command {}
 
     private record Noticed(SchedulerNotice notice) implements Command {}
@@ -130,7 +132,7 @@ public final class StatusBoard extends AbstractBehavior<StatusBoard.Command> {
     private StatusBoard(ActorContext<Command> context, Clock clock, String node, Path dir) {
         super(context);
         this.clock = clock;
-        // Wall-clock start: a reader that names a change of an earlier board is told to read everything again.
+        // Ids start at the wall-clock time, so a subscriber with an id from an earlier board gets a reset.
         this.changeId = clock.millis();
         this.history = new BoardHistory(clock.millis());
         this.roster = new NodeRoster(node);
@@ -160,7 +162,7 @@ public final class StatusBoard extends AbstractBehavior<StatusBoard.Command> {
         }));
     }
 
-    /** How others read a board. */
+    /** Returns the interface for querying a board. */
     public static ClusterStateSource source(ActorRef<Command> board, ActorSystem<?> system) {
         return new BoardSource(board, system);
     }
@@ -276,7 +278,7 @@ public final class StatusBoard extends AbstractBehavior<StatusBoard.Command> {
     }
 
     private Behavior<Command> onNodeRead(NodeRead read) {
-        // Told with the next change: figures alone are no reason to draw pages anew every few seconds.
+        // Publish no change. Resource samples arrive every few seconds, and do not justify redrawing the pages.
         nodes.put(read.figures().node(), read.figures().heard(clock.millis()));
         snapshot = null;
         return this;

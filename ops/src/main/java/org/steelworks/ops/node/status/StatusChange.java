@@ -1,24 +1,24 @@
 package org.steelworks.ops.node.status;
 
 /**
- * One change of what a status page shows.
+ * One change of the cluster's status.
  *
- * @param id grows by one each change; a reader that lost its stream names the last one it saw
- * @param subject what changed
- * @param name id or path of it, empty for the members as a whole
- * @param value the new value, null where it is gone
+ * @param id a sequence number. A client resumes a stream by sending the last id that it received.
+ * @param subject the kind of item that changed
+ * @param name the item's id or path, or empty for a whole list
+ * @param value the new value, or null if the item was removed
  */
 public record StatusChange(long id, Subject subject, String name, Object value) {
-    /** What changes. */
+    /** The kinds of items that can change. */
     public enum Subject {
         WORKER("worker"),
         ACTOR("actor"),
         JOB("job"),
         MEMBERS("members"),
         EVENT("run-event"),
-        /** What needs a person: the whole list. */
+        /** The whole list of alerts. */
         ATTENTION("attention"),
-        /** More was missed than is kept: read everything again. */
+        /** The client missed more changes than are retained, and must reload everything. */
         RESET("reset");
 
         private final String word;

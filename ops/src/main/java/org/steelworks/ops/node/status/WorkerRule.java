@@ -5,8 +5,8 @@ import org.steelworks.core.job.JobView;
 import org.steelworks.ops.node.status.WorkerView.State;
 
 /**
- * What is shown of a worker. Its node reports the process. Only the job says whether the worker is a member of the run, and in which
- * generation, because the last report of a node that has failed stays on the board until the node is removed.
+ * Derives a worker's displayed status. The process state comes from the worker's node. Membership and generation come
+ * only from the job, because a failed node's last report stays on the board until the node is removed.
  */
 final class WorkerRule {
     private WorkerRule() {}

@@ -4,20 +4,20 @@ import org.steelworks.core.reason.Reason;
 import org.steelworks.ops.platform.health.StatusMessage;
 
 /**
- * A worker as its supervisor sees it.
+ * The status of a worker.
  *
- * @param id such as {@code node-1/w0}
- * @param node its machine
- * @param pid of its process, 0 while there is none
- * @param device such as {@code cpu:0} or {@code cuda:1}
- * @param job it works for, null for none
- * @param state where it stands
- * @param step last step it decided, 0 before the first
- * @param generation it belongs to, 0 for none
- * @param restarts of its process
- * @param lastFailure why its process last ended, null where it never did
- * @param changedMs wall-clock time of the last change of state, milliseconds since 1970
- * @param progressMs wall-clock time of the last sign of progress, 0 before the first
+ * @param id the worker id, such as {@code node-1/w0}
+ * @param node the name of its node
+ * @param pid its process id, or 0 if there is no process
+ * @param device its device, such as {@code cpu:0} or {@code cuda:1}
+ * @param job its current job, or null
+ * @param state its lifecycle state
+ * @param step the last step that it decided, or 0 before the first
+ * @param generation its generation, or 0 for none
+ * @param restarts the number of process restarts
+ * @param lastFailure why its process last exited, or null if it never has
+ * @param changedMs the time of the last state change, in epoch milliseconds
+ * @param progressMs the time of the last progress in epoch milliseconds, or 0 before the first
  */
 public record WorkerView(
         String id,
@@ -34,9 +34,9 @@ public record WorkerView(
         long progressMs)
         implements StatusMessage {
 
-    /** Where a worker stands. */
+    /** A worker's lifecycle state. */
     public enum State {
-        /** Its process starts. */
+        /** The process is starting. */
         STARTING,
         /** Ready, without a run. */
         IDLE,
@@ -44,9 +44,9 @@ public record WorkerView(
         CATCHING_UP,
         /** Member of a run's generation. */
         RUNNING,
-        /** Its process ended and another one follows, or its node does not answer. */
+        /** The process exited and will be restarted, or the node is unreachable. */
         LOST,
-        /** Its process ended and none follows. */
+        /** The process exited, and its slot was given up. */
         STOPPED,
         /** Its node is drained: it serves no run. */
         DRAINED

@@ -16,10 +16,10 @@ import org.steelworks.ops.node.status.StatusBoard;
 import org.steelworks.ops.node.status.WorkerView;
 import org.steelworks.ops.run.files.RunNews;
 
-/** Turns what runs and worker slots say of themselves into updates of the status board. Any thread. */
+/** Converts the reports of runs and worker slots into status board updates and metrics. Thread-safe. */
 final class BoardNews {
 
-    /** A checkpoint that takes longer than these steps is not timed. */
+    /** The number of step timestamps kept per run. A checkpoint that spans more steps is timed from the oldest one. */
     private static final int KEPT_STEPS = 10_000;
 
     private final Consumer<StatusBoard.Update> board;
@@ -29,10 +29,10 @@ final class BoardNews {
 
     private final Map<String, WorkerView> workers = new ConcurrentHashMap<>();
     private final Map<String, SlotStatus> slots = new ConcurrentHashMap<>();
-    /** When the last steps of each run were decided: its checkpoints begin there. */
+    /** When each run's recent steps were decided. A checkpoint's duration is measured from its step. */
     private final Map<String, NavigableMap<Long, Long>> steps = new ConcurrentHashMap<>();
 
-    /** @param cleaned hears of each job whose cleaning got further */
+    /** @param cleaned receives a job's id on each {@link RunNews.Told} report, such as preprocessing progress */
     BoardNews(Consumer<StatusBoard.Update> board, Consumer<String> cleaned, Meters meters, Clock clock) {
         this.board = board;
         this.cleaned = cleaned;
@@ -40,7 +40,7 @@ final class BoardNews {
         this.clock = clock;
     }
 
-    /** News of a run on this node. */
+    /** Handles a report from a run on this node. */
     void run(RunNews news) {
         if (news instanceof RunNews.Noticed noticed) {
             notice(noticed);
@@ -105,7 +105,7 @@ final class BoardNews {
         }
     }
 
-    /** What a slot of this node says. */
+    /** Handles a status report from one of this node's slots. */
     void slot(SlotStatus status) {
         String id = status.worker().toString();
         SlotStatus last = slots.put(id, status);

@@ -20,15 +20,15 @@ import org.steelworks.core.kryo.KryoRegistry;
 import org.steelworks.core.protocol.WorkerProtocol;
 
 /**
- * Starts a node and a worker's control link on loopback and ends them, so that its JVM can archive the classes that this loads. Nodes
- * and workers that start from such an archive need not read and verify them.
+ * Starts and stops a node and a worker's control link on loopback, so that the JVM can write the loaded classes to a
+ * class data sharing archive. Nodes and workers that start from the archive skip reading and verifying those classes.
  */
 public final class ClassArchiveWarmup {
     /** A run uses most of these classes. Running them here would load libtorch, which takes seconds. */
     private static final Pattern WORKER_CLASSES = Pattern.compile(
             "(org/steelworks/(gpu|checkpoint|core/(aeron|digest|frame|generation|protocol|step|tcp))/.*)\\.class");
 
-    /** Tasks read recipes, examples and models with these. */
+    /** The classes with which child tasks read recipes, examples and models. */
     private static final Pattern TASK_CLASSES = Pattern.compile(
             "((org/steelworks/(core/(example|family|model|recipe|spec)|data/(finetune|shard)|eval/inference"
                     + "|text/(bpe|chat|merges|tokens)|ops/(node/access|jobs/(child|data|files|finetune|inputs|train)))"
@@ -51,7 +51,7 @@ public final class ClassArchiveWarmup {
         } catch (NodeFailure | IOException | ClassNotFoundException | CompletionException e) {
             System.err.println(e.getMessage());
         } finally {
-            // whatever threads are left
+            // Exit even if non-daemon threads remain.
             System.exit(exitCode);
         }
     }

@@ -23,8 +23,9 @@ import org.steelworks.ops.remote.hub.HubSettings;
 import org.steelworks.ops.run.data.DataAnswers;
 
 /**
- * The run of a job that names hub models. It downloads them on a thread of its own, reports the progress as the reason why
- * the job waits, and then starts the run proper as its child. A stop ends the download at once; a resume continues it.
+ * Downloads a job's hub models, and then starts the actual run as its child. The download uses a dedicated thread, and
+ * its progress is reported as the job's waiting reason. Stopping the job cancels the download, and resuming continues
+ * it.
  */
 final class DownloadingRun extends AbstractBehavior<DownloadingRun.Message> {
     private static final long REPORT_NS = 1_000_000_000L;
@@ -35,7 +36,7 @@ final class DownloadingRun extends AbstractBehavior<DownloadingRun.Message> {
 
     private record Progress(String sentence) implements Message {}
 
-    /** @param failure empty where all files are in the cache */
+    /** @param failure the error message, or empty if all files are cached */
     private record Downloaded(String failure) implements Message {}
 
     private final DownloadRequest request;

@@ -7,8 +7,8 @@ import sun.misc.Signal;
 import sun.misc.SignalHandler;
 
 /**
- * The signals that end a command in order: the first one is told, a second one ends the process at once. What they did before
- * comes back with {@link #close}.
+ * Handles SIGINT and SIGTERM for a graceful shutdown. The first signal is recorded, and a second halts the process
+ * immediately. {@link #close} restores the previous handlers.
  */
 public final class EndSignals implements AutoCloseable {
     private static final int SIGNALS_FROM = 128;
@@ -21,7 +21,7 @@ public final class EndSignals implements AutoCloseable {
 
     private EndSignals() {}
 
-    /** Waits for SIGINT and SIGTERM from now on. */
+    /** Installs the signal handlers. */
     public static EndSignals take() {
         EndSignals signals = new EndSignals();
         for (String name : List.of("INT", "TERM")) {
@@ -37,7 +37,10 @@ public final class EndSignals implements AutoCloseable {
         }
     }
 
-    /** The exit code of a command that runs until it is told to end, once the first signal has come: SIGTERM is no failure. */
+    /**
+     * Installs the handlers, and completes at the first signal with the exit code for a long-running command. SIGTERM
+     * gives 0.
+     */
     public static CompletableFuture<Integer> first() {
         return take().first.thenApply(signal -> signal.getName().equals("TERM") ? 0 : exitCode(signal));
     }
@@ -47,9 +50,9 @@ public final class EndSignals implements AutoCloseable {
     }
 
     /**
-     * Ends what this thread does once a signal has come.
+     * Aborts the calling thread's work if a signal has arrived.
      *
-     * @throws EndAsked then
+     * @throws EndAsked if a signal has arrived
      */
     public void check() {
         if (first.isDone()) {
@@ -62,7 +65,7 @@ public final class EndSignals implements AutoCloseable {
         before.forEach(each -> Signal.handle(each.signal, each.handler));
     }
 
-    /** A signal ended the work before it was done. */
+    /** Thrown when a signal interrupts unfinished work. */
     public static final class EndAsked extends RuntimeException {
         private final int exitCode;
 
@@ -71,7 +74,7 @@ public final class EndSignals implements AutoCloseable {
             this.exitCode = exitCode;
         }
 
-        /** What the process is to end with: 128 and the signal's number. */
+        /** The process's exit code: 128 plus the signal number. */
         public int exitCode() {
             return exitCode;
         }

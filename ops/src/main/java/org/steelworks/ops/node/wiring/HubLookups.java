@@ -39,7 +39,7 @@ final class HubLookups extends BehaviorInterceptor<Command, Command> {
     /** Less than the time for which the HTTP API waits for the scheduler. A slower lookup continues in the background. */
     static final Duration ANSWER_WITHIN = Duration.ofSeconds(7);
 
-    /** A lookup beyond 16 at once is dropped, and counts as one that took too long. */
+    /** At most 16 lookups run concurrently. Further ones are dropped, and time out. */
     private static final Executor THREADS = new ThreadPoolExecutor(
             0,
             16,
@@ -60,7 +60,7 @@ final class HubLookups extends BehaviorInterceptor<Command, Command> {
         this.limit = limit;
     }
 
-    /** The scheduler with lookups before it, which answer a submission within {@code limit}. */
+    /** Wraps the scheduler with hub lookups, which delay a submission by at most {@code limit}. */
     static Behavior<Command> before(Behavior<Command> scheduler, HubSettings settings, Duration limit) {
         return Behaviors.intercept(() -> new HubLookups(settings, limit), scheduler);
     }
@@ -73,7 +73,7 @@ final class HubLookups extends BehaviorInterceptor<Command, Command> {
                 .orElse(false);
     }
 
-    /** The result of work that asks the hub, or an empty one once the limit has passed. */
+    /** Runs a hub request in the background. The result is empty if the time limit expires. */
     private static <T> CompletableFuture<Optional<T>> within(Duration limit, Supplier<T> work) {
         return CompletableFuture.supplyAsync(() -> Optional.of(work.get()), THREADS)
                 .completeOnTimeout(Optional.empty(), limit.toMillis(), TimeUnit.MILLISECONDS);

@@ -17,15 +17,18 @@ import org.steelworks.core.job.JobAnswer;
 import org.steelworks.core.job.JobScheduler;
 import org.steelworks.core.job.JobView;
 
-/** Follows a job of a local node to its end: its steps and events as they come into its files, and its state. */
+/** Follows a job of a local node until it ends, by tailing its metrics and events and polling its state. */
 public final class JobFollower {
     private static final long POLL_MS = 100;
     /** About 2,000 steps. */
     private static final int EARLIER_BYTES = 512 << 10;
 
-    /** What is told, on the caller's thread. */
+    /** Receives updates on the thread that called {@link JobFollower#follow}. */
     public interface Listener {
-        /** One of the last lines that {@code metrics.jsonl} had before; these come first. Old events are not told. */
+        /**
+         * Receives one of the last existing lines of {@code metrics.jsonl}, before any new lines. Existing events are
+         * not replayed.
+         */
         void earlier(JsonNode metrics);
 
         /** A line of {@code metrics.jsonl}. */
@@ -44,9 +47,10 @@ public final class JobFollower {
     private final Tail events;
 
     /**
-     * A follower of a job that has not gone on yet: what is in its files now is from an earlier life.
+     * Creates a follower. Call this before the job starts or resumes, because the files' current content is treated as
+     * history.
      *
-     * @param dir folder of the job's files, which may not exist yet
+     * @param dir the job's folder, which may not exist yet
      */
     public JobFollower(LocalNode node, Path dir, Listener listener) {
         this.node = node;
@@ -56,9 +60,9 @@ public final class JobFollower {
     }
 
     /**
-     * Follows until the job has ended; returns how.
+     * Follows the job until it ends, and returns its final state.
      *
-     * @throws NodeFailure where it cannot end, because no worker of the node can start
+     * @throws NodeFailure if the job cannot finish because none of the node's workers can start
      */
     public JobView follow(JobId job) throws InterruptedException {
         metrics.earlier(listener::earlier);
@@ -82,7 +86,7 @@ public final class JobFollower {
         }
     }
 
-    /** Whole new lines of a growing file. */
+    /** Reads the new complete lines of a growing file. */
     private static final class Tail {
         private final Path file;
         private final long lengthBefore;
@@ -98,7 +102,7 @@ public final class JobFollower {
             }
         }
 
-        /** The last lines that ended in the file when this tail was made. */
+        /** Reads the last lines that were complete when this tail was created. */
         void earlier(Consumer<JsonNode> use) {
             offset = Math.max(0, lengthBefore - EARLIER_BYTES);
             withinLine = offset > 0;

@@ -35,9 +35,12 @@ import org.steelworks.ops.node.status.ActorHealthReporter;
 import org.steelworks.ops.node.status.BoardPost;
 import org.steelworks.ops.platform.health.ActorHealth;
 
-/** A node without the role control: it has workers, cleans and feeds runs as its roles say; no journal and no API. Any thread. */
+/**
+ * A node without the control role. Depending on its roles, it runs workers, preprocesses data and feeds runs. It has no
+ * journal and no API. Thread-safe.
+ */
 public final class JoinedNode implements AutoCloseable {
-    /** What waits for disks besides the streams of units. */
+    /** The number of threads for blocking I/O other than the streams of preprocessing units. */
     private static final int OTHER_BLOCKING_THREADS = 16;
 
     private static final long DRAIN_POLL_MS = 100;
@@ -54,9 +57,9 @@ public final class JoinedNode implements AutoCloseable {
     }
 
     /**
-     * Starts a node, which joins its cluster as soon as one of the seed nodes answers, and again after it was put out.
+     * Starts a node. It joins its cluster as soon as a seed node responds, and rejoins if it is removed.
      *
-     * @throws NodeFailure where folder, port, or memory for streams are not to be had
+     * @throws NodeFailure if its folder, port or shared memory is unavailable
      */
     public static JoinedNode start(NodeFile file) {
         Config all = withBlockingThreads(file.config());
@@ -114,7 +117,7 @@ public final class JoinedNode implements AutoCloseable {
                 if (refusal(settings).isEmpty()) {
                     context.spawn(workers, "workers", props);
                 } else {
-                    // its processes would be started for nothing with each try
+                    // The cluster refused this node, so avoid starting worker processes for every join attempt.
                     context.spawn(OnceMember.of(workers, "workers", props), "workers-later");
                 }
             }
@@ -146,7 +149,10 @@ public final class JoinedNode implements AutoCloseable {
         return JoinRefusals.reason(settings.name());
     }
 
-    /** What does units of cleanings on a node with the role {@code data}; in its own process if {@code processes} is null. */
+    /**
+     * Creates the actor that runs preprocessing units on a {@code data} node. If {@code processes} is null, the units
+     * run in the node's process.
+     */
     static Behavior<Void> unitHost(Config config, ActorHealth health, UnitProcesses processes) {
         return UnitHost.kept(
                 health.watched(UnitHost.Command.class, "unit host", UnitHost.create(threads(config), processes)),
@@ -158,7 +164,7 @@ public final class JoinedNode implements AutoCloseable {
         return wanted == 0 ? Runtime.getRuntime().availableProcessors() : wanted;
     }
 
-    /** The same with enough threads that wait for disks: the stream of each unit in work has one. */
+    /** Enlarges the blocking I/O dispatcher, because the stream of each active unit occupies a thread. */
     static Config withBlockingThreads(Config config) {
         return ConfigFactory.parseMap(Map.of(
                         "pekko.actor.default-blocking-io-dispatcher.thread-pool-executor.fixed-pool-size",
@@ -166,18 +172,21 @@ public final class JoinedNode implements AutoCloseable {
                 .withFallback(config);
     }
 
-    /** Its present actor system. */
+    /** The node's current actor system. */
     public ActorSystem<?> system() {
         return node.system();
     }
 
-    /** Whether it belongs to the cluster now. */
+    /** Whether the node is currently a cluster member. */
     public boolean isMember() {
         return Cluster.get(node.system()).selfMember().status() == MemberStatus.up()
                 && refusal().isEmpty();
     }
 
-    /** Why the cluster did not let it in when it last asked; empty where it did, or was not there. */
+    /**
+     * Returns why the cluster refused the last join attempt. Empty if the node was admitted or the cluster was
+     * unreachable.
+     */
     public String refusal() {
         return refusal(node.settings());
     }
@@ -185,7 +194,7 @@ public final class JoinedNode implements AutoCloseable {
     /**
      * Waits until the runs have released this node's workers, which may take as long as a checkpoint.
      *
-     * @return false if that was given up because the node is outside its cluster or does not answer
+     * @return false if the wait was abandoned because the node is cut off from its cluster or does not respond
      */
     public boolean drain() throws InterruptedException {
         while (isMember() && reachesControl()) {
@@ -211,7 +220,7 @@ public final class JoinedNode implements AutoCloseable {
                         member.hasRole("control") && !cluster.getUnreachable().contains(member));
     }
 
-    /** Leaves the cluster and waits for the end. */
+    /** Leaves the cluster, and waits for the shutdown to complete. */
     @Override
     public void close() {
         node.close();

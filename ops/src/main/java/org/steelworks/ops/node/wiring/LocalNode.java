@@ -42,24 +42,24 @@ import org.steelworks.ops.node.process.WorkerSupervisor;
 import org.steelworks.ops.platform.child.TaskSettings;
 
 /**
- * One node with everything that runs on a machine: media driver, cluster member, job scheduler, worker slots, feed, API
- * and dashboard. The embedded cluster of {@code train} and {@code quickstart}, and each machine's process of a larger
- * one. Methods may be called from any thread.
+ * A node with all components: media driver, cluster membership, job scheduler, worker slots, feed, API and dashboard.
+ * It serves as the embedded cluster of {@code train} and {@code quickstart}, and as a control node of a larger cluster.
+ * Thread-safe.
  */
 public final class LocalNode implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(LocalNode.class);
     private static final Duration START = Duration.ofSeconds(60);
     private static final Duration ASK = Duration.ofSeconds(20);
     /**
-     * What to start.
+     * The startup options.
      *
-     * @param dir folder of the node's files
-     * @param slots worker processes
-     * @param threads of each worker's kernels
-     * @param httpPort of API and dashboard, 0 for a free one
-     * @param holdsJobs whether jobs of the node's last life wait until they are asked for, because their folder or
-     *     workers may be others now; otherwise they go on at once
-     * @param settings further settings of {@code steel.*} and {@code pekko.*}, above all files
+     * @param dir the node's folder
+     * @param slots the number of worker processes
+     * @param threads the number of compute threads per worker
+     * @param httpPort the port of the API and dashboard, or 0 for a free one
+     * @param holdsJobs whether jobs from before the restart wait until they are requested, because their folder or
+     *     workers may have changed. Otherwise they resume immediately.
+     * @param settings {@code steel.*} and {@code pekko.*} settings that override all configuration files
      */
     public record Options(
             Path dir, int slots, int threads, int httpPort, boolean holdsJobs, Map<String, Object> settings) {
@@ -67,12 +67,14 @@ public final class LocalNode implements AutoCloseable {
             settings = Map.copyOf(settings);
         }
 
-        /** A node that goes on with its jobs. */
+        /** Options for a node that resumes its jobs automatically. */
         public Options(Path dir, int slots, int threads, int httpPort, Map<String, Object> settings) {
             this(dir, slots, threads, httpPort, false, settings);
         }
 
-        /** The node of one command, such as {@code train}, which asks for its job itself. */
+        /**
+         * Options for the node of a single command, such as {@code train}, which submits or resumes its job explicitly.
+         */
         public static Options embedded(Path dir, int slots, int threads, int httpPort) {
             return new Options(dir, slots, threads, httpPort, true, Map.of());
         }
@@ -86,7 +88,7 @@ public final class LocalNode implements AutoCloseable {
     private final AtomicReference<Started> started;
     private final AtomicBoolean suspended = new AtomicBoolean();
 
-    /** What the guardian hands out once everything runs. */
+    /** The handles that the guardian publishes once startup is complete. */
     record Started(
             ActorRef<JobScheduler.Command> scheduler,
             ActorRef<WorkerSupervisor.Command> workers,
@@ -202,7 +204,7 @@ public final class LocalNode implements AutoCloseable {
         return started.get().http().get(0).url();
     }
 
-    /** The one at which other machines reach them; empty where they do not. */
+    /** The URL of the API and dashboard for other machines, or empty if there is no separate server for them. */
     public Optional<String> outsideUrl() {
         return started.get().http().stream().skip(1).findFirst().map(HttpServer::url);
     }
@@ -221,18 +223,18 @@ public final class LocalNode implements AutoCloseable {
         return ask(command, ASK);
     }
 
-    /** The same where the answer takes its time. */
+    /** Asks the job scheduler, with a custom timeout. */
     JobAnswer ask(java.util.function.Function<ActorRef<JobAnswer>, JobScheduler.Command> command, Duration within) {
         return join(AskPattern.<JobScheduler.Command, JobAnswer>ask(
                 started.get().scheduler(), command::apply, within, node.system().scheduler()));
     }
 
-    /** Why no worker of this node can start any more, or empty while one may. */
+    /** Returns the failure if all of this node's slots are given up, and otherwise an empty string. */
     public String workersGivenUp() {
         return slots.givenUp();
     }
 
-    /** Kills a slot's process as a fault would; false where there is no such slot. */
+    /** Kills a slot's process, as a fault would. Returns false if the slot does not exist. */
     public boolean killWorker(int slot) {
         return join(AskPattern.<WorkerSupervisor.Command, Boolean>ask(
                 started.get().workers(),
@@ -250,10 +252,10 @@ public final class LocalNode implements AutoCloseable {
     }
 
     /**
-     * Has the runs that end with this node save their last decided step, see {@link Suspension}. Nothing starts on this node
-     * afterwards: close it.
+     * Makes the runs that stop with this node save their last decided step. See {@link Suspension}. No job starts on
+     * this node afterwards, so close it next.
      *
-     * @param console hears what is done, for people
+     * @param console receives progress messages
      */
     public void suspend(Consumer<String> console) {
         if (suspended.getAndSet(true)) {
@@ -267,7 +269,7 @@ public final class LocalNode implements AutoCloseable {
         }
     }
 
-    /** Ends in order: runs are saved first. */
+    /** Shuts down gracefully, saving the runs first. */
     @Override
     public void close() {
         suspend(LOG::info);

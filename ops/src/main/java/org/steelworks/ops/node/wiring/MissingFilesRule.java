@@ -6,12 +6,12 @@ import org.steelworks.core.recipe.RecipeProblem;
 import org.steelworks.ops.node.http.RecipeCheck;
 
 /**
- * Whether a recipe may become a job although files that it names are not on the node that was asked. What data nodes read
- * may be on another one, under the same path or as a copy; what control nodes read may be on another one of those.
+ * Decides whether a recipe may be submitted although some of its files are missing on this node. Data may be on another
+ * data node, under the same path or as a copy. Any file may be on another control node.
  *
- * @param node that was asked
+ * @param node the name of the node that received the submission
  * @param others whether other nodes belong to the cluster, or may join it
- * @param otherControl whether some of them run jobs, too
+ * @param otherControl whether there are other control nodes
  */
 record MissingFilesRule(String node, boolean others, boolean otherControl) {
     RecipeCheck.Found decide(List<RecipeFiles.Missing> all) {

@@ -55,9 +55,10 @@ final class NodeApi {
     }
 
     /**
-     * Binds the ports of {@code steel.http}; fails with a {@link NodeFailure} that names the one that is not to be had.
+     * Binds the ports of {@code steel.http}. The result fails with a {@link NodeFailure} that names an unavailable
+     * port.
      *
-     * @return the server of this machine, and behind it the one for others where there is one
+     * @return the local server, followed by the server for other machines if there is one
      */
     static CompletionStage<List<HttpServer>> serve(
             ActorSystem<Void> system,

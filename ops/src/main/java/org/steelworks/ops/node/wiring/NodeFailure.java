@@ -1,6 +1,6 @@
 package org.steelworks.ops.node.wiring;
 
-/** A node of this machine cannot do its work; the message says what, where, why and what to do. */
+/** Thrown if a local node cannot operate. The message gives the cause and a remedy. */
 public final class NodeFailure extends RuntimeException {
     public NodeFailure(String message) {
         super(message);

@@ -27,18 +27,21 @@ import org.steelworks.ops.platform.child.TaskSettings;
 import org.steelworks.ops.platform.health.ActorHealth;
 import org.steelworks.ops.remote.s3.FetchInputs;
 
-/** A node's media driver and the agent that feeds runs from it; outlives the node's actor systems. Any thread. */
+/**
+ * A node's Aeron media driver, and the agent that streams training data through it. Both outlive the node's actor
+ * systems. Thread-safe.
+ */
 record NodeFeed(MediaDriverOwner driver, FeedAgent agent) implements AutoCloseable {
-    /** The feed's inbox is the first stream of a machine; workers take those of their slots. */
+    /** The slot number reserved for the feed's inbox stream. Workers use their own slot numbers. */
     private static final int FEED_SLOT = 1023;
 
     private static final String COPIES = "steel.data.copies";
 
     /**
-     * Starts them.
+     * Starts the media driver and the feed agent.
      *
-     * @param workers of the machine
-     * @throws org.steelworks.core.aeron.MediaDriverRefused where the driver's folder cannot be used
+     * @param workers the number of workers on this machine
+     * @throws org.steelworks.core.aeron.MediaDriverRefused if the driver's folder cannot be used
      */
     static NodeFeed start(Config config, NodeSettings settings, int workers) {
         AeronSettings aeron = AeronSettings.from(config);
@@ -58,7 +61,7 @@ record NodeFeed(MediaDriverOwner driver, FeedAgent agent) implements AutoCloseab
                                 LinkFaults.NONE,
                                 SystemNanoClock.INSTANCE,
                                 aeron.idleStrategy()));
-                        // a port that the kernel chose is known to workers from now on
+                        // Keep a port that the kernel chose, because workers will use it from now on.
                         inbox.set(plane.endpoint());
                         return plane;
                     },
@@ -78,12 +81,12 @@ record NodeFeed(MediaDriverOwner driver, FeedAgent agent) implements AutoCloseab
         return settings.port() != 0 || !settings.seedNodes().isEmpty();
     }
 
-    /** Where the node's feed receives from other machines; empty in a cluster of one. */
+    /** The UDP endpoint of the node's feed, or empty in a single-node cluster. */
     private static String udp(NodeSettings settings) {
         return udp(settings, 0);
     }
 
-    /** The same for the worker of a slot. */
+    /** The UDP endpoint of a slot's worker, or empty in a single-node cluster. */
     static String udpOfWorker(NodeSettings settings, int slot) {
         return udp(settings, 1 + slot);
     }
@@ -93,7 +96,7 @@ record NodeFeed(MediaDriverOwner driver, FeedAgent agent) implements AutoCloseab
         return joinable(settings) ? settings.host() + ":" + port : "";
     }
 
-    /** Where the node has its copies of shards. */
+    /** Reads the locations of the node's local shard copies. */
     static ShardCopies copies(Config config) {
         List<ShardCopies.Copy> copies = new ArrayList<>();
         for (Config copy : config.getConfigList(COPIES)) {
@@ -106,7 +109,9 @@ record NodeFeed(MediaDriverOwner driver, FeedAgent agent) implements AutoCloseab
         return new ShardCopies(copies, FetchInputs.shards(ChildTasks.of(TaskSettings.from(config))));
     }
 
-    /** Feeds runs from here; of other nodes, too, where the role is {@code data}. */
+    /**
+     * Creates the actor that feeds this node's runs. With the {@code data} role, it also feeds the runs of other nodes.
+     */
     Behavior<FeedHost.Command> host(Config config, NodeSettings settings, ActorHealth health) {
         Behavior<FeedHost.Command> host = FeedHost.create(
                 agent, copies(config), settings.name(), settings.roles().contains("data"));

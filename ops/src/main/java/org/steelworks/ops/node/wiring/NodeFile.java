@@ -24,8 +24,8 @@ import org.steelworks.ops.admin.join.HostRule;
 import org.steelworks.ops.admin.join.LocalSettings;
 
 /**
- * The settings of one node of a cluster, in a file over the {@code reference.conf} of the modules. Strict: a key that is
- * not there, a value of another type, and what this version cannot do are refused with line, key and what to do.
+ * A node's configuration file, which overrides the modules' {@code reference.conf}. Unknown keys, wrong types and
+ * unsupported values are rejected with the line, the key and a remedy.
  */
 public final class NodeFile {
     private static final String DIR = "steel.node.dir";
@@ -44,7 +44,7 @@ public final class NodeFile {
     /**
      * Reads the file that {@code steel node --join} wrote, and adds the machine's own settings.
      *
-     * @param local from {@link #local}; a key that {@code file} sets too is refused
+     * @param local the result of {@link #local}. A key that {@code file} also sets is rejected.
      */
     public static NodeFile read(Path file, LocalSettings local) {
         try {
@@ -182,7 +182,7 @@ public final class NodeFile {
         return settings.name();
     }
 
-    /** Whether the node runs jobs, API and dashboard; otherwise it cleans and feeds. */
+    /** Whether this is a control node, which runs the job scheduler, the API and the dashboard. */
     public boolean isControl() {
         return settings.roles().contains("control");
     }
@@ -192,12 +192,12 @@ public final class NodeFile {
         return settings.jobs().database();
     }
 
-    /** Everything that the node is started from. */
+    /** The node's complete configuration, including defaults. */
     Config config() {
         return all;
     }
 
-    /** The same for a node with the role control. */
+    /** The startup options for a control node. */
     public LocalNode.Options options() {
         Map<String, Object> values = new HashMap<>();
         own.entrySet()
@@ -210,12 +210,12 @@ public final class NodeFile {
                 values);
     }
 
-    /** Control nodes that it joins, for people. */
+    /** Formats the control nodes that this node joins, for a message. */
     public String joins() {
         return String.join(" or ", settings.seedNodes());
     }
 
-    /** Name, roles and address for people. */
+    /** Formats the node's name, roles and address, for a message. */
     public String described() {
         return settings.name() + " " + new TreeSet<>(settings.roles()) + " at " + settings.host()
                 + (settings.port() == 0 ? ", a free port" : ":" + settings.port())

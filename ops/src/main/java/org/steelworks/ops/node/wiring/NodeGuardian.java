@@ -54,11 +54,11 @@ import org.steelworks.ops.transfer.standby.Standby;
 import org.steelworks.ops.transfer.standby.StandbyBook;
 
 /**
- * What one actor system of a node runs: the composition root of its actors.
+ * The composition root that spawns the actors of a node's actor system.
  *
- * @param holdsJobs whether jobs of the node's last life wait until they are asked for
- * @param ready told once everything runs, or why it cannot
- * @param newest what runs now: a node that was put out of its cluster has another actor system
+ * @param holdsJobs whether jobs from before the node's restart wait until they are requested
+ * @param ready completes when startup has finished or failed
+ * @param newest the handles of the current actor system, which is replaced if the node is removed from its cluster
  */
 record NodeGuardian(
         LocalNode.Options options,
@@ -154,7 +154,7 @@ record NodeGuardian(
                         RunRecipes.reader(),
                         new RunDirector(surroundings, access, ChildTasks.of(system)),
                         clock,
-                        // jobs of this process's own life go on when its scheduler starts again
+                        // Hold jobs only at the first start. They resume if the scheduler restarts within this process.
                         () -> holdsJobs.getAndSet(false),
                         scheduling -> health.watched(
                                 JobScheduler.Command.class,
@@ -181,7 +181,7 @@ record NodeGuardian(
                 });
     }
 
-    /** Where control nodes share no folder of jobs, each has copies of the others' runs. */
+    /** Sets up the replication of runs between control nodes that do not share a jobs folder. */
     private Function<Path, Copies> copies(ActorContext<Void> context, StandbyBook book) {
         if (!settings.jobs().copied()) {
             return run -> Copies.NONE;
@@ -193,7 +193,10 @@ record NodeGuardian(
         return book::of;
     }
 
-    /** Tells all boards how busy and how full this machine is. From now on the log names the node, too. */
+    /**
+     * Creates the actor that reports this machine's resource usage to all boards. Also adds the node's name to later
+     * log lines.
+     */
     static Behavior<NodeReader.Command> reader(
             Config config, NodeSettings settings, Clock clock, ActorRef<BoardPost.Command> post) {
         System.setProperty("steel.log.node", settings.name());

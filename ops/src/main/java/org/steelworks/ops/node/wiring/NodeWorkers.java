@@ -9,7 +9,7 @@ import org.steelworks.core.node.NodeSettings;
 import org.steelworks.ops.node.process.WorkerSettings;
 import org.steelworks.ops.platform.machine.WorkerJvm;
 
-/** How a node starts its workers: what they must know of it. */
+/** Derives the settings of a node's worker processes from the node's configuration. */
 final class NodeWorkers {
     /** Settings of a node that its workers need for their link with it. */
     private static final List<String> LINK = List.of(
@@ -19,7 +19,7 @@ final class NodeWorkers {
             "steel.cluster.tls.trust-store",
             "steel.cluster.tls.password-file");
 
-    /** All of it: both ends of a stream must agree. */
+    /** This whole section is passed to workers, because both ends of a stream must use the same settings. */
     private static final String AERON = "steel.aeron";
 
     private NodeWorkers() {}

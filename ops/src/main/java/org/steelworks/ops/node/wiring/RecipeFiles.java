@@ -19,16 +19,16 @@ import org.steelworks.core.spec.ExamplesSpec;
 import org.steelworks.core.spec.PrepareSpec;
 import org.steelworks.core.spec.RunSpec;
 
-/** Looks for the files and folders that a recipe names, without reading what is in them. Waits for disks. */
+/** Checks that the files and folders in a recipe exist, without reading their contents. Blocks on disk I/O. */
 public final class RecipeFiles {
     private static final String SHARD = ".bin";
     private static final String PACK = "Pack text into it first (steel pack), or correct the path";
 
     /**
-     * A path of a recipe where nothing is.
+     * A path in a recipe that does not exist.
      *
-     * @param problem with key and line
-     * @param ofData whether it is read by data nodes, which may have it where this machine does not
+     * @param problem the error, with key and line
+     * @param ofData whether data nodes read the path, so that it may exist on another machine
      */
     public record Missing(RecipeProblem problem, boolean ofData) {}
 
@@ -41,15 +41,15 @@ public final class RecipeFiles {
         this.here = here;
     }
 
-    /** What is missing on this machine, in the order of the recipe. */
+    /** Returns the paths that are missing on this machine, in recipe order. */
     public static List<Missing> missing(Recipe recipe) {
         return missing(recipe, UnaryOperator.identity());
     }
 
     /**
-     * The same.
+     * Returns the missing paths, taking local shard copies into account.
      *
-     * @param here where a path of data lies on this machine
+     * @param here maps a data path to its location on this machine
      */
     static List<Missing> missing(Recipe recipe, UnaryOperator<Path> here) {
         RecipeFiles files = new RecipeFiles(recipe, here);
@@ -143,7 +143,7 @@ public final class RecipeFiles {
         }
     }
 
-    /** A folder that cannot be listed counts as one with shards: whoever reads them says why it cannot. */
+    /** A folder that cannot be listed counts as having shards, so that the shard reader reports the actual error. */
     private static boolean holdsShards(Path path) {
         if (!Files.isDirectory(path) || S3Cache.ofProcess().holds(path)) {
             return true;

@@ -24,7 +24,7 @@ import org.steelworks.ops.remote.hub.HubSettings;
 import org.steelworks.ops.run.data.StoppedRunData;
 import org.steelworks.ops.run.inputs.ReadRecipe;
 
-/** Which behaviour a recipe's kind starts. */
+/** Launches the actor that matches a recipe's kind. */
 record RunDirector(TrainingLauncher.Surroundings surroundings, Access access, ChildTasks tasks) implements RunLauncher {
 
     @Override

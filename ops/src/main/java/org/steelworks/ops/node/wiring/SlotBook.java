@@ -4,12 +4,12 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import org.steelworks.ops.node.process.SlotStatus;
 
-/** The latest word of each worker slot of a node. Any thread. */
+/** Tracks the latest status of each of a node's worker slots. Thread-safe. */
 final class SlotBook {
     private final int count;
     private final Map<Integer, SlotStatus> slots = new ConcurrentHashMap<>();
 
-    /** @param count slots of the node */
+    /** @param count the number of slots */
     SlotBook(int count) {
         this.count = count;
     }
@@ -18,7 +18,7 @@ final class SlotBook {
         slots.put(status.worker().slot(), status);
     }
 
-    /** Why no slot starts a process any more: the last failure of the first one. Empty while one may. */
+    /** Returns the last failure of slot 0 if all slots are given up, and otherwise an empty string. */
     String givenUp() {
         boolean all = slots.size() == count
                 && slots.values().stream().allMatch(slot -> slot.state() == SlotStatus.State.FAILED);

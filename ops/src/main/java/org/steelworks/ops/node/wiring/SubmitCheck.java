@@ -23,10 +23,10 @@ import org.steelworks.ops.run.files.RunRecipes;
 import org.steelworks.ops.run.finetune.SubmittedExamples;
 import org.steelworks.ops.run.inputs.ReadRecipe;
 
-/** Looks for what a submitted recipe names where this node would look for it. Only child processes open the files. */
+/** Checks that the files of a submitted recipe exist on this node. Only child processes open the files. */
 record SubmitCheck(ChildTasks tasks, ShardCopies copies, MissingFilesRule rule, HubSettings hub)
         implements RecipeCheck {
-    /** The survey is only a report, so a submit continues without one that takes longer. */
+    /** The survey of examples is informational, so a submission continues without it after this timeout. */
     private static final Duration SURVEY_WITHIN = Duration.ofSeconds(10);
 
     private static final RecipeCheck.Found NOTHING = new RecipeCheck.Found(List.of(), List.of());

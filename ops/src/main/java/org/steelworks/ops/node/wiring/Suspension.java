@@ -15,18 +15,18 @@ import org.steelworks.core.job.JobScheduler;
 import org.steelworks.core.job.JobView;
 
 /**
- * Has the runs of a cluster whose last control node ends save their last decided step, so that they go on from there when it
- * is started again. Where other control nodes are left, runs go on with them and their workers.
+ * When the last control node shuts down, makes all runs save their last decided step, so that they resume from it after
+ * the restart. If other control nodes remain, the runs continue on those instead.
  *
- * @param console hears what is done, for people
+ * @param console receives progress messages
  */
 record Suspension(LocalNode node, Consumer<String> console) {
-    /** Jobs that do not train, and runs whose save is in trouble, are waited for this long. */
+    /** How long to wait for jobs that do not train, and for runs that have trouble saving. */
     private static final Duration GRACE = Duration.ofSeconds(30);
 
     /**
-     * Returns once all runs are saved or have given up. A save may take any time: its coordinator finds dead and hung workers, and
-     * reports a save that fails as the job's reason.
+     * Returns once all runs are saved or have given up. A healthy save has no time limit, because its coordinator
+     * detects dead and hung workers, and reports a failing save as the job's reason.
      */
     void run() {
         if (!isLastControlNode()) {

@@ -9,9 +9,9 @@ import org.steelworks.core.job.JobState;
 import org.steelworks.core.job.JobView;
 
 /**
- * One job of an embedded node, submitted once for a number of steps: a node that starts again finds it in its journal and
- * lets it go on under the recipe given now, whose workers and folders may be others. A run that is continued beyond its
- * last step is another job in the same folder.
+ * The job of an embedded node, identified by its number of steps. A restarted node finds the job in its journal and
+ * resumes it with the current recipe, whose workers and folders may differ. Extending a run beyond its last step
+ * creates a new job in the same folder.
  */
 public final class TrainJob {
     private final LocalNode node;
@@ -22,8 +22,8 @@ public final class TrainJob {
     private final int workers;
 
     /**
-     * @param recipe resolved text, paths absolute
-     * @param steps of the recipe
+     * @param recipe the resolved recipe text, with absolute paths
+     * @param steps the recipe's number of steps
      */
     public TrainJob(LocalNode node, String recipe, long steps, String recipeName, Path dir, int workers) {
         this.node = node;
@@ -35,9 +35,10 @@ public final class TrainJob {
     }
 
     /**
-     * Submits the job, or takes up the one that is there, and follows it to its end.
+     * Submits the job or resumes the existing one, and follows it until it ends.
      *
-     * @throws IllegalArgumentException when it is refused, such as because the job that is there has other hyperparameters
+     * @throws IllegalArgumentException if the job is refused, for example because the existing job has different
+     *     hyperparameters
      */
     public JobView run(JobFollower.Listener listener) throws InterruptedException {
         JobFollower follower = new JobFollower(node, dir, listener);
@@ -54,9 +55,9 @@ public final class TrainJob {
     }
 
     /**
-     * The same until a signal comes: then the run saves its last decided step and waits to be taken up again.
+     * Like {@link #run}, but on a signal the run saves its last decided step, so that it can be resumed.
      *
-     * @param console hears what is done, for people
+     * @param console receives progress messages
      * @throws EndSignals.EndAsked after a signal
      */
     public JobView runUntilSignal(JobFollower.Listener listener, Consumer<String> console) throws InterruptedException {
@@ -70,7 +71,7 @@ public final class TrainJob {
         }
     }
 
-    /** Passes everything on while no signal has come. */
+    /** Delegates to a listener, and throws once a signal has arrived. */
     private record UntilSignal(JobFollower.Listener listener, EndSignals signals) implements JobFollower.Listener {
         @Override
         public void earlier(JsonNode metrics) {

@@ -36,8 +36,9 @@ import sun.misc.Signal;
 import sun.misc.SignalHandler;
 
 /**
- * A worker process: a plain actor system that talks to the actor that owns it, and the engine. It ends within a second
- * when its standard input ends, because then its node is gone.
+ * The entry point of a worker process. It runs the training engine, and a non-clustered actor system that communicates
+ * with the slot's actor on the node. The process exits within a second when its standard input closes, which means that
+ * the node is gone.
  */
 public final class WorkerMain {
     private static final Logger LOG = LoggerFactory.getLogger(WorkerMain.class);
@@ -66,13 +67,14 @@ public final class WorkerMain {
                 "worker {} runs as process {}",
                 options.settings().worker(),
                 ProcessHandle.current().pid());
-        // a node that wants the end closes standard input, so this end is none that was asked for
+        // The node stops a worker by closing its standard input, so termination of the actor system is a failure.
         var unused = system.getWhenTerminated().thenRun(() -> System.exit(FAILED));
     }
 
     /**
-     * Ctrl-C and a service manager's end reach every process of a node at once. The node then has this worker save its
-     * state, and ends it by its standard input. A second SIGTERM, or SIGKILL, ends it alone.
+     * Ignores shutdown signals, because Ctrl-C and service managers signal all of a node's processes together. The node
+     * first makes this worker save its state, and then closes its standard input. A second SIGTERM, or SIGKILL, stops
+     * only this worker.
      */
     private static void leaveSignalsToTheNode() {
         Signal.handle(new Signal("INT"), SignalHandler.SIG_IGN);
@@ -128,7 +130,7 @@ public final class WorkerMain {
         return ConfigFactory.parseMap(values).withFallback(own);
     }
 
-    /** Whatever leaves the engine in doubt ends the process at once; the node starts it again. */
+    /** Halts the process after an error that leaves the engine in an unknown state. The node restarts it. */
     private static void fail(Throwable cause) {
         if (cause instanceof OtherLibtorchNeeded) {
             LOG.info("{}", cause.getMessage());
@@ -155,7 +157,7 @@ public final class WorkerMain {
         });
     }
 
-    /** What the checkpoint module makes for a worker. */
+    /** Supplies the engine's state source, reward function and checkpoint sink. */
     private static final class Parts implements WorkerParts {
         @Override
         public StateSource source(RunSetup setup) {

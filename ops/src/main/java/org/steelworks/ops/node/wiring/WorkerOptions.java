@@ -8,11 +8,11 @@ import org.steelworks.core.id.WorkerId;
 import org.steelworks.gpu.worker.WorkerSettings;
 
 /**
- * The command line that a node gives its workers.
+ * The parsed command line of a worker process.
  *
- * @param nodeActor path of the actor that owns this process
- * @param settings what the worker is
- * @param aeron folder of the node's media driver
+ * @param nodeActor the path of the actor that owns this process
+ * @param settings the worker's identity, endpoint and thread count
+ * @param aeron the folder of the node's media driver
  */
 record WorkerOptions(String nodeActor, WorkerSettings settings, Path aeron) {
 

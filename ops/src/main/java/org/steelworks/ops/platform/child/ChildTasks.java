@@ -17,7 +17,7 @@ public final class ChildTasks {
     /** Runs tasks on the calling thread, for a process that serves only one command. */
     public static final ChildTasks IN_PROCESS = new ChildTasks(Map.of());
 
-    /** The limits hold for the whole process, however many of its parts run tasks. */
+    /** Static, so that the limits apply to the whole process, however many components run tasks. */
     private static final Map<TaskSettings, TaskPool> POOLS = new ConcurrentHashMap<>();
 
     private final Map<ChildTask.Kind, TaskPool> pools;
@@ -26,7 +26,7 @@ public final class ChildTasks {
         this.pools = pools;
     }
 
-    /** The tasks of a node. This starts no process, and nothing has to be closed. */
+    /** Returns a runner with the node's limits. This starts no process, and nothing has to be closed. */
     public static ChildTasks of(ActorSystem<?> node) {
         return of(TaskSettings.from(node.settings().config()));
     }
@@ -95,12 +95,15 @@ public final class ChildTasks {
         return result;
     }
 
-    /** The same with a listener, which alone can cancel the task. The future completes only when the task has ended. */
+    /** Starts a task that only the listener can cancel. The future completes only when the task has ended. */
     public <R> CompletableFuture<R> start(ChildTask<R> task, TaskListener listener) {
         return Futures.supply(work -> Daemons.start("steel-task", work), () -> run(task, listener));
     }
 
-    /** Runs a task and keeps its process for further ones. Only this first task waits for its turn, so the caller limits its sessions. */
+    /**
+     * Runs a task and reserves its process for later tasks. Only this first task is queued, so the caller must limit
+     * the number of open sessions.
+     */
     public <R> TaskSession<R> open(ChildTask<R> first) throws IOException {
         return pools.isEmpty()
                 ? new TaskSession<>(run(first), null, null)

@@ -11,7 +11,9 @@ import org.steelworks.core.job.RunUpdate;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
 
-/** Runs the tasks that a job starts with, and reports their progress as the reason why the job waits. Thread-safe. */
+/**
+ * Runs a job's start-up tasks, and reports their progress to the scheduler as the job's waiting reason. Thread-safe.
+ */
 public final class JobTasks implements TaskListener {
     private final ChildTasks tasks;
     private final ActorRef<RunUpdate> scheduler;

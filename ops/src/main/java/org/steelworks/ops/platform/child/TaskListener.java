@@ -2,14 +2,14 @@ package org.steelworks.ops.platform.child;
 
 import org.steelworks.core.reason.Reason;
 
-/** Follows a task in the process that asked for it. */
+/** Receives a task's events in the process that submitted it. */
 public interface TaskListener {
     TaskListener NONE = new TaskListener() {};
 
-    /** The task has to wait, because so many of its kind are running. */
+    /** Called when the task is queued because {@code running} tasks of its kind already run. */
     default void queued(int running) {}
 
-    /** The task has its turn. */
+    /** Called when the task leaves the queue and starts. */
     default void started() {}
 
     default void progress(Reason progress) {}

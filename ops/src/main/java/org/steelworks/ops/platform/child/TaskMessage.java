@@ -2,7 +2,7 @@ package org.steelworks.ops.platform.child;
 
 import org.steelworks.core.reason.Reason;
 
-/** What a task's process sends to its parent. */
+/** A message from a task's process to its parent. */
 sealed interface TaskMessage {
     record Activity(String text) implements TaskMessage {}
 

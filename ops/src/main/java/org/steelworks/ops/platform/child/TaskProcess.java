@@ -39,7 +39,10 @@ final class TaskProcess {
     private final TaskCodec codec = new TaskCodec();
     private final BlockingQueue<TaskMessage> messages = new ArrayBlockingQueue<>(16);
     private volatile boolean killed;
-    /** Its last lines of output must not appear in the failure of another user's task. */
+    /**
+     * Set once the child has printed a warning. It is then not reused, so that its output cannot appear in the error
+     * message of another user's task.
+     */
     private volatile boolean warned;
 
     private boolean busy;
@@ -97,7 +100,7 @@ final class TaskProcess {
         try {
             codec.write(child.stdin(), message);
         } catch (IOException e) {
-            // the end of its output then reports the failure, with the exit code
+            // the reader thread then sees the end of the child's output, and reports the failure with the exit code
             child.kill();
         }
     }

@@ -3,12 +3,12 @@ package org.steelworks.ops.platform.child;
 import org.slf4j.LoggerFactory;
 import org.steelworks.core.reason.Reason;
 
-/** What a running task reports. */
+/** Lets a running task report to its caller. */
 public interface TaskProgress {
     /** Replaces {@link ChildTask#activity}, so that a failure names the file that was being read. */
     void activity(String activity);
 
-    /** Reports how far the task is. Throws a {@code CancellationException} if the task has to stop. */
+    /** Reports progress. Throws a {@code CancellationException} if the task has to stop. */
     void report(Reason progress);
 
     /** Sends a value to {@link TaskListener#part} ahead of the result. */

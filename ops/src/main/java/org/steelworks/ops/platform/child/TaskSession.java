@@ -10,7 +10,7 @@ import java.io.IOException;
 public final class TaskSession<F> implements AutoCloseable {
     private final F result;
     private final TaskPool pool;
-    /** Null where tasks run in the caller's process. */
+    /** Null if tasks run in the caller's process. */
     private final TaskProcess process;
 
     private boolean closed;

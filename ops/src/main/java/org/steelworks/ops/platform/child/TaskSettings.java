@@ -11,9 +11,9 @@ import org.steelworks.ops.platform.machine.WorkerJvm;
 /**
  * The limits of one kind of task.
  *
- * @param section of the settings, for messages
+ * @param section the configuration path of these limits, for error messages
  * @param memoryMb heap and native memory of one child process
- * @param parallel tasks that may run at a time
+ * @param parallel the maximum number of concurrent tasks
  */
 public record TaskSettings(String section, long memoryMb, int parallel) {
     /** Whether tasks run in child processes. */

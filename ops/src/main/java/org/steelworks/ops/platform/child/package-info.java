@@ -1,2 +1,2 @@
-/** Runs work whose size a job decides in child JVMs, so that it cannot exhaust or crash the node's process. */
+/** Runs work whose size depends on user input in child JVMs, so that it cannot exhaust or crash the node's process. */
 package org.steelworks.ops.platform.child;

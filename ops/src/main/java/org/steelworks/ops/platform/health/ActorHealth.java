@@ -14,15 +14,16 @@ import org.apache.pekko.actor.typed.TypedActorContext;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 
 /**
- * Watches the health of one node's actors from inside: what they handle, when, how long it takes, why they fail. Wrap a
- * behaviour with {@link #watched} <em>inside</em> its supervision, spawn it with {@link #props}, and let an
- * {@link org.steelworks.ops.node.status.ActorHealthReporter} tell the status boards. One object per actor system. Thread-safe.
+ * Collects message counts, processing times and failures of one node's actors. Wrap a behaviour with {@link #watched}
+ * <em>inside</em> its supervision, and spawn it with {@link #props}. An
+ * {@link org.steelworks.ops.node.status.ActorHealthReporter} publishes the results to the status boards. Use one
+ * instance per actor system. Thread-safe.
  */
 public final class ActorHealth {
-    /** The mailbox of watched actors that need other properties besides. */
+    /** The mailbox's configuration path, for monitored actors that need to combine it with other props. */
     public static final String MAILBOX = "steel.counted-mailbox";
 
-    /** A message that takes longer makes its actor busy. */
+    /** An actor counts as busy once a single message has taken this long. */
     static final Duration BUSY_AFTER = Duration.ofSeconds(1);
 
     private final String node;
@@ -34,16 +35,16 @@ public final class ActorHealth {
         this.clock = clock;
     }
 
-    /** What a watched actor is spawned with, so that its mailbox is counted. */
+    /** The props that give a monitored actor a counted mailbox. */
     public static Props props() {
         return MailboxSelector.fromConfig(MAILBOX);
     }
 
     /**
-     * The same behaviour, watched.
+     * Wraps a behaviour with monitoring.
      *
-     * @param type of its messages
-     * @param role what it is, for people; few different ones
+     * @param type its message type
+     * @param role a display label with few distinct values
      */
     public <T> Behavior<T> watched(Class<T> type, String role, Behavior<T> behavior) {
         return Behaviors.intercept(() -> new Probe<>(type, role), behavior);
@@ -53,7 +54,7 @@ public final class ActorHealth {
         return pulses;
     }
 
-    /** The pulse of one actor across its restarts. */
+    /** One actor's statistics, kept across its restarts. */
     public final class Pulse {
         private final String role;
         private volatile long startedMs;
@@ -97,7 +98,7 @@ public final class ActorHealth {
             beganNs = System.nanoTime();
         }
 
-        // Written by the actor's own thread of the moment alone: no two threads run one actor.
+        // Single writer: an actor never runs on two threads at once.
         @SuppressWarnings("NonAtomicVolatileUpdate")
         private void end() {
             handled++;
@@ -112,7 +113,7 @@ public final class ActorHealth {
             failure = cause.toString();
         }
 
-        // Written by the actor's own thread of the moment alone: no two threads run one actor.
+        // Single writer: an actor never runs on two threads at once.
         @SuppressWarnings("NonAtomicVolatileUpdate")
         private void started() {
             stopped = false;

@@ -1,19 +1,18 @@
 package org.steelworks.ops.platform.health;
 
 /**
- * An actor and its health.
+ * A snapshot of one actor's health.
  *
- * @param path inside its node's actor system
- * @param role what it is, such as {@code job scheduler}; few different ones
- * @param node where it lives
- * @param state where it stands
- * @param mailbox messages that wait
- * @param restarts by its supervisor
- * @param progressMs wall-clock time of the last handled message, 0 before the first
- * @param lastFailure why it last failed, null where it never did
- * @param oldestMs how long the first message that waits has waited
- * @param handled messages
- * @param busySeconds that they took
+ * @param path the path within its node's actor system
+ * @param role a label with few distinct values, such as {@code job scheduler}
+ * @param node the node that runs it
+ * @param mailbox the number of queued messages
+ * @param restarts the number of restarts by its supervisor
+ * @param progressMs the wall-clock time of the last handled message, or 0 before the first
+ * @param lastFailure the last failure, or null if there was none
+ * @param oldestMs the age of the oldest queued message
+ * @param handled the number of handled messages
+ * @param busySeconds the total time spent handling them
  */
 public record ActorView(
         String path,
@@ -29,10 +28,9 @@ public record ActorView(
         double busySeconds)
         implements StatusMessage {
 
-    /** Where an actor stands. */
     public enum State {
         RUNNING,
-        /** Handles one message for longer than it should. */
+        /** The current message is taking unusually long. */
         BUSY,
         /** Failed; its supervisor starts it again. */
         RESTARTING,

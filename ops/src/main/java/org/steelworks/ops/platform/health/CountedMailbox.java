@@ -12,9 +12,12 @@ import org.apache.pekko.dispatch.ProducesMessageQueue;
 import org.apache.pekko.dispatch.UnboundedMessageQueueSemantics;
 import scala.Option;
 
-/** The ordinary mailbox, with its length known at no cost to the sender; named by {@code steel.counted-mailbox}. */
+/**
+ * An unbounded mailbox that cheaply tracks its length and the age of its oldest message. Configured as
+ * {@code steel.counted-mailbox}.
+ */
 public final class CountedMailbox implements MailboxType, ProducesMessageQueue<CountedMailbox.Queue> {
-    /** Made by Pekko from the configuration. */
+    /** Called by Pekko through reflection. */
     public CountedMailbox(ActorSystem.Settings settings, Config config) {}
 
     @Override
@@ -26,10 +29,9 @@ public final class CountedMailbox implements MailboxType, ProducesMessageQueue<C
         return queue;
     }
 
-    /** Messages that wait, and how many. */
     static final class Queue implements MessageQueue, UnboundedMessageQueueSemantics {
         private final ConcurrentLinkedQueue<Envelope> messages = new ConcurrentLinkedQueue<>();
-        /** When each of them came; a neighbour's time where two came at once. */
+        /** The arrival time of each message. Concurrent senders may swap the times of adjacent messages. */
         private final ConcurrentLinkedQueue<Long> times = new ConcurrentLinkedQueue<>();
 
         private final AtomicInteger length = new AtomicInteger();

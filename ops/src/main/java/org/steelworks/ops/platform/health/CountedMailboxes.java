@@ -28,13 +28,13 @@ public final class CountedMailboxes implements Extension {
         queues.remove(path);
     }
 
-    /** Messages that wait for the actor, 0 where its mailbox is not a counted one. */
+    /** The number of the actor's queued messages, or 0 if its mailbox is not counted. */
     public int length(String path) {
         CountedMailbox.Queue queue = queues.get(path);
         return queue == null ? 0 : queue.numberOfMessages();
     }
 
-    /** How long the first message for the actor has waited, 0 where none does. */
+    /** The age of the actor's oldest queued message, or 0 if there is none. */
     public long oldestMs(String path) {
         CountedMailbox.Queue queue = queues.get(path);
         return queue == null ? 0 : queue.oldestMs(System.nanoTime());

@@ -1,4 +1,4 @@
 package org.steelworks.ops.platform.health;
 
-/** What nodes tell the status boards of other nodes; bound to Jackson CBOR. */
+/** A message to another node's status board, serialized with Jackson CBOR. */
 public interface StatusMessage {}

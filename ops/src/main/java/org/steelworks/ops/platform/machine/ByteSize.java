@@ -13,7 +13,7 @@ public final class ByteSize {
 
     private ByteSize() {}
 
-    /** Such as {@code 1.5 GiB}. */
+    /** Formats a size, such as {@code 1.5 GiB}. */
     public static String text(long bytes) {
         int unit = Math.min(UNITS.size() - 1, (63 - Long.numberOfLeadingZeros(Math.max(1, bytes))) / 10);
         return unit == 0

@@ -15,9 +15,9 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * NVIDIA devices of this machine that this process may use; a worker sees one of them alone.
+ * The NVIDIA devices that this process may use. Each worker sees exactly one.
  *
- * @param names as {@code CUDA_VISIBLE_DEVICES} takes them
+ * @param names in the format of {@code CUDA_VISIBLE_DEVICES}
  */
 public record CudaDevices(List<String> names) {
     public static final String VARIABLE = "CUDA_VISIBLE_DEVICES";
@@ -33,8 +33,8 @@ public record CudaDevices(List<String> names) {
     }
 
     /**
-     * Those of {@code CUDA_VISIBLE_DEVICES}, or without it all that the driver made a file for. Devices that were found stay
-     * in the list, so that the loss of one does not move the other slots.
+     * Returns the devices in {@code CUDA_VISIBLE_DEVICES}, or all with a device file if it is unset. The first
+     * non-empty result is cached, so that losing a device does not reassign the other slots.
      */
     public static CudaDevices here() {
         return FOUND.updateAndGet(found -> found.names.isEmpty()
@@ -42,7 +42,9 @@ public record CudaDevices(List<String> names) {
                 : found);
     }
 
-    /** Names are UUIDs where the driver tells them all, because CUDA renumbers the devices when one disappears. */
+    /**
+     * Names devices by UUID if the driver reports one for each, because CUDA renumbers the devices when one disappears.
+     */
     static CudaDevices of(String visible, Path deviceFiles, Path descriptions) {
         if (visible != null) {
             return new CudaDevices(Arrays.stream(visible.split(","))
@@ -87,7 +89,7 @@ public record CudaDevices(List<String> names) {
         }
     }
 
-    /** Variables for the worker of a slot: slots take the devices in turn. */
+    /** The environment variables for a slot's worker. Devices are assigned to slots round-robin. */
     public Map<String, String> environment(int slot) {
         return names.isEmpty() ? Map.of() : Map.of(VARIABLE, names.get(slot % names.size()));
     }

@@ -1,11 +1,11 @@
 package org.steelworks.ops.platform.machine;
 
 /**
- * What this machine has.
+ * This machine's CPU and memory resources.
  *
- * @param cores that this process may use
- * @param memoryBytes of the machine, or the limit of this process's cgroup
- * @param availableBytes of memory that are free or can be freed
+ * @param cores the number of cores that this process may use
+ * @param memoryBytes the machine's memory, or the limit of this process's cgroup
+ * @param availableBytes the memory that is free or reclaimable
  */
 public record MachineFacts(int cores, long memoryBytes, long availableBytes) {
     public static MachineFacts read() {

@@ -3,24 +3,24 @@ package org.steelworks.ops.platform.machine;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Reads what Linux and the NVIDIA driver say of a machine in text. */
+/** Parses {@code /proc} files and the output of {@code nvidia-smi}. */
 public final class MachineText {
     private MachineText() {}
 
     /**
-     * Time of all cores since the start, in ticks.
+     * The CPU time of all cores since boot, in ticks.
      *
-     * @param idle of {@code all}
+     * @param idle the idle and I/O wait part of {@code all}
      */
     public record Ticks(long all, long idle) {
-        /** Share of the time between {@code before} and this that some program ran; null where no time went by. */
+        /** The CPU utilization since {@code before} as a fraction, or null if no time has elapsed. */
         public Double busySince(Ticks before) {
             long passed = all - before.all;
             return passed <= 0 ? null : Math.max(0, 1.0 - (double) (idle - before.idle) / passed);
         }
     }
 
-    /** From the first line of {@code /proc/stat}: user, nice, system, idle, iowait, irq, softirq, steal. */
+    /** Parses the first line of {@code /proc/stat}: user, nice, system, idle, iowait, irq, softirq, steal. */
     public static Ticks ticks(String stat) {
         String[] fields = stat.lines().findFirst().orElse("").trim().split("\\s+");
         long all = 0;
@@ -30,7 +30,9 @@ public final class MachineText {
         return new Ticks(all, fields.length < 6 ? 0 : Long.parseLong(fields[4]) + Long.parseLong(fields[5]));
     }
 
-    /** Bytes of a line of {@code /proc/meminfo}, such as {@code MemAvailable}; 0 where there is none. */
+    /**
+     * Returns an entry of {@code /proc/meminfo}, such as {@code MemAvailable}, in bytes. Returns 0 if it is missing.
+     */
     public static long memory(String meminfo, String name) {
         return meminfo.lines()
                 .filter(line -> line.startsWith(name + ":"))
@@ -39,7 +41,10 @@ public final class MachineText {
                 .orElse(0L);
     }
 
-    /** From {@code nvidia-smi} with index, utilization.gpu, memory.total and memory.used, as CSV without units. */
+    /**
+     * Parses {@code nvidia-smi} CSV without units, with the columns index, utilization.gpu, memory.total and
+     * memory.used.
+     */
     public static List<NodeFigures.Device> devices(String csv) {
         List<NodeFigures.Device> devices = new ArrayList<>();
         for (String line : csv.lines().toList()) {
@@ -55,7 +60,7 @@ public final class MachineText {
         return devices;
     }
 
-    /** Some devices do not know some of their numbers and say {@code [N/A]}. */
+    /** Returns 0 for {@code [N/A]}, which some devices report for some values. */
     private static long number(String field) {
         return field.matches("\\d+") ? Long.parseLong(field) : 0;
     }

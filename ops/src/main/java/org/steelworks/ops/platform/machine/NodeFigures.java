@@ -4,21 +4,21 @@ import java.util.List;
 import org.steelworks.ops.platform.health.StatusMessage;
 
 /**
- * What a node reads of its machine, every few seconds.
+ * The machine metrics that a node samples every few seconds.
  *
- * @param node its name
- * @param atMs wall-clock time of the reading, milliseconds since 1970
- * @param controlNodes that the cluster should have by this node's settings
- * @param cores of the machine
- * @param busy share of the cores that worked since the last reading, null at first
+ * @param node the node's name
+ * @param atMs the sampling time in epoch milliseconds
+ * @param controlNodes the number of control nodes in this node's settings
+ * @param cores the machine's core count
+ * @param busy the CPU utilization since the last sample, as a fraction; null in the first sample
  * @param memoryTotal bytes
- * @param memoryFree bytes that programs can still have
- * @param disks what the node and its runs write to
- * @param devices accelerators, none on most machines
- * @param processors what its workers can compute with
- * @param version of its program; null where that is too old to say
- * @param build of its program: equal where the code is; null where that is too old to say
- * @param heardMs time of the reader's own clock when it heard of this; 0 as long as nobody has
+ * @param memoryFree available bytes
+ * @param disks the file systems that the node and its runs write to
+ * @param devices the accelerators, if any
+ * @param processors the compute capabilities of its workers
+ * @param version the Steelworks version; null if the node is too old to report it
+ * @param build an id that is equal for identical code; null if the node is too old to report it
+ * @param heardMs the time of receipt on the receiver's clock; 0 until received
  */
 public record NodeFigures(
         String node,
@@ -40,7 +40,7 @@ public record NodeFigures(
         devices = List.copyOf(devices);
     }
 
-    /** The same, heard now. */
+    /** Returns a copy with the time of receipt. */
     public NodeFigures heard(long nowMs) {
         return new NodeFigures(
                 node,
@@ -58,7 +58,7 @@ public record NodeFigures(
                 nowMs);
     }
 
-    /** How far the node's clock is ahead of that of whoever heard of it, a moment too little; negative: behind. */
+    /** How far the node's clock is ahead of the receiver's, minus the message latency. Negative if it lags. */
     public long clockAheadMs() {
         return heardMs == 0 ? 0 : atMs - heardMs;
     }
@@ -67,7 +67,7 @@ public record NodeFigures(
      * A file system.
      *
      * @param path one of the folders on it
-     * @param shared whether it is the memory that workers hand gradients over in
+     * @param shared whether it is the shared memory through which workers exchange gradients
      * @param total bytes
      * @param free bytes that this user can still write
      */
@@ -77,7 +77,7 @@ public record NodeFigures(
      * An accelerator.
      *
      * @param name such as {@code cuda:0}
-     * @param busy share of the time that it computed
+     * @param busy its utilization as a fraction
      * @param memoryTotal bytes
      * @param memoryUsed bytes
      */

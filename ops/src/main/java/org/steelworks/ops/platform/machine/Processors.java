@@ -7,12 +7,12 @@ import org.steelworks.gpu.tensor.GpuSetup;
 import org.steelworks.gpu.tensor.Placement;
 
 /**
- * What the workers of a machine can compute with.
+ * The compute capabilities of a machine.
  *
  * @param cpuBf16 whether the CPU has bf16 instructions
- * @param gpus that are set up for this process
- * @param gpuCapability of the first GPU: 80 for 8.0, and 0 without one
- * @param gpuMemory bytes of the first GPU
+ * @param gpus the number of GPUs that are set up for this process
+ * @param gpuCapability the first GPU's compute capability, such as 80 for 8.0; 0 without a GPU
+ * @param gpuMemory the first GPU's memory in bytes
  */
 public record Processors(boolean cpuBf16, int gpus, int gpuCapability, long gpuMemory) {
 

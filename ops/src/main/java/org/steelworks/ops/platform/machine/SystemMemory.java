@@ -6,14 +6,14 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * The memory that this process may use: the machine's, within the limits of its cgroup and of those above it. Both figures are 0
- * where Linux does not tell them.
+ * The memory that this process may use: the machine's, capped by its cgroup and all parent cgroups. Both values are 0
+ * if Linux does not report them.
  *
  * @param total bytes
- * @param available bytes that are free or can be freed
+ * @param available bytes that are free or reclaimable
  */
 public record SystemMemory(long total, long available) {
-    /** Where a version of cgroups keeps its figures. */
+    /** The file names of one cgroup version. */
     private record Layout(String mount, String limit, String usage, String statPrefix) {}
 
     private static final Layout V1 =

@@ -12,9 +12,9 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** The JVM of a process that computes: its flags and its environment. */
+/** Builds the JVM command line and environment of worker and other child processes. */
 public final class WorkerJvm {
-    /** Property with the archive of classes that the launcher made for this class path. */
+    /** The system property with the class data sharing (CDS) archive that the launcher built for this class path. */
     public static final String CLASSES = "steel.classes";
 
     private static final int YOUNG_MB = 16;
@@ -22,17 +22,17 @@ public final class WorkerJvm {
     private WorkerJvm() {}
 
     /**
-     * The command up to the main class's own arguments, with the Java binary first.
+     * Builds the command from the Java binary through the main class.
      *
-     * @param heapMb largest Java heap
-     * @param directMb largest direct memory
+     * @param heapMb the maximum heap size
+     * @param directMb the maximum direct memory
      */
     public static List<String> command(int heapMb, long directMb, List<String> jvmFlags, String mainClass) {
         List<String> arguments = new ArrayList<>();
         arguments.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
         arguments.addAll(access());
         arguments.add("-Xmx" + heapMb + "m");
-        // what is not a tensor is small and short-lived: collect it often instead of keeping its memory
+        // objects other than tensors are small and short-lived, so a small young generation saves memory
         arguments.add("-Xmn" + YOUNG_MB + "m");
         arguments.add("-XX:MaxDirectMemorySize=" + directMb + "m");
         arguments.add("-XX:+UseSerialGC");
@@ -61,10 +61,10 @@ public final class WorkerJvm {
     }
 
     /**
-     * Writes the compiler directives of a worker, and returns the flags that use them. They only save time, so there are no flags if
-     * the disk has no room.
+     * Writes a worker's JIT compiler directives, and returns the flags that load them. They are only an optimization,
+     * so a write error yields no flags.
      *
-     * @param file of this process alone, because a JVM refuses to start with a file that is being written
+     * @param file must be unique to the process, because a JVM fails to start with a partially written file
      */
     public static List<String> limitC2(Path file) {
         try (InputStream text = WorkerJvm.class.getResourceAsStream("worker-compiler.json")) {
@@ -75,7 +75,7 @@ public final class WorkerJvm {
         }
     }
 
-    /** Flags that start a JVM from that archive, and without a word where it is gone or does not fit. */
+    /** Flags that load the CDS archive, and silently ignore a missing or incompatible one. */
     public static List<String> sharedClasses() {
         String archive = System.getProperty(CLASSES, "");
         return archive.isEmpty() || !Files.isReadable(Path.of(archive))
@@ -88,14 +88,17 @@ public final class WorkerJvm {
     }
 
     /**
-     * The heap limit of a process that may pack a model for the CPU decoder. Only what it uses takes memory. The JVM needs another
-     * class archive above 32 GiB.
+     * The heap limit of a process that may pack a model for the CPU decoder. Unused heap takes no memory. The limit
+     * stays below 32 GiB, above which the JVM needs a different CDS archive.
      */
     public static int modelHeapMb() {
         return (int) Math.min(30 << 10, Math.max(512, machineMb() * 3 / 4));
     }
 
-    /** Memory of the machine, which its workers share: a JVM only needs a bound that no real run reaches. */
+    /**
+     * The machine's total memory in MiB. Workers share it, but as a JVM limit it only has to exceed what any real run
+     * uses.
+     */
     public static long machineMb() {
         OperatingSystemMXBean os = ManagementFactory.getOperatingSystemMXBean();
         return os instanceof com.sun.management.OperatingSystemMXBean machine
@@ -104,8 +107,8 @@ public final class WorkerJvm {
     }
 
     /**
-     * Variables on top of the parent's own: threads are pinned, the allocator keeps what it has, nothing is fetched; cuBLAS
-     * takes the same algorithm on every call and does not shorten fp32.
+     * Environment variables to add to the parent's. They fix the thread count, make the allocator retain freed memory,
+     * disable downloads, make cuBLAS deterministic and turn off TF32.
      */
     public static Map<String, String> environment(int threads) {
         Map<String, String> environment = new LinkedHashMap<>(threads(threads));
@@ -117,16 +120,18 @@ public final class WorkerJvm {
         return environment;
     }
 
-    /** Variables that fix the number of threads of kernels. */
+    /** Environment variables that fix the OpenMP and MKL thread counts. */
     public static Map<String, String> threads(int threads) {
         return Map.of("OMP_NUM_THREADS", Integer.toString(threads), "MKL_NUM_THREADS", Integer.toString(threads));
     }
 
     /**
-     * Settings of glibc's allocator. By default it gives large tensors back to the kernel as soon as they are freed and
-     * pays for their pages again; kept, training on CPUs is markedly faster. Small chunks are not cached: a cached one
-     * counts as in use, and those that are cut off to align a tensor keep its hole from closing, so that the next tensor of
-     * the same size does not fit and the heap grows by a fifth of a worker's memory.
+     * Settings for glibc's malloc. By default it returns large freed tensors to the kernel, and then pays for page
+     * faults again. Retaining that memory makes CPU training markedly faster.
+     *
+     * <p>The caches for small chunks are disabled. A cached chunk counts as in use, so the padding split off to align a
+     * tensor would keep free blocks from coalescing. The next tensor of that size would then not fit, and the heap
+     * would grow by a fifth of a worker's memory.
      */
     public static Map<String, String> allocator() {
         return Map.of(

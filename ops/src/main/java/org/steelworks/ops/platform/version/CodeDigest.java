@@ -19,9 +19,12 @@ import org.steelworks.eval.task.EvalTask;
 import org.steelworks.gpu.kernel.DeviceSettings;
 import org.steelworks.text.tokens.Tokenizer;
 
-/** Eight digits that differ when the program's classes or resources do, whether they lie in jars or in folders. */
+/**
+ * An eight-digit hexadecimal checksum of the program's classes and resources. It is the same for jars and class
+ * folders.
+ */
 final class CodeDigest {
-    /** One of each module. */
+    /** One class from each module. */
     private static final List<Class<?>> MODULES = List.of(
             JobId.class,
             Tokenizer.class,
@@ -31,7 +34,7 @@ final class CodeDigest {
             EvalTask.class,
             CodeDigest.class);
 
-    /** Of jars: says who packed them, not what they do. */
+    /** Jar metadata, which depends on the packaging and not on the code. */
     private static final String PACKING = "META-INF/";
 
     private CodeDigest() {}
@@ -52,7 +55,7 @@ final class CodeDigest {
         return of(files);
     }
 
-    /** Checksums by name; without {@link #PACKING}. */
+    /** The checksum of each file in a jar or folder, except those under {@link #PACKING}. */
     static SortedMap<String, Long> files(Path place) throws IOException {
         SortedMap<String, Long> files = new TreeMap<>();
         if (Files.isDirectory(place)) {

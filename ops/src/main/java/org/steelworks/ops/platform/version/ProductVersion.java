@@ -6,15 +6,14 @@ import java.io.UncheckedIOException;
 import java.util.Properties;
 
 /**
- * Versions of this program and of what it was built with.
+ * The versions of Steelworks and its main libraries.
  *
- * @param product as released
- * @param build digest of its code, see {@link CodeDigest}: equal where two machines run the same
+ * @param product the release version
+ * @param build the {@link CodeDigest}, which is equal on machines that run the same code
  */
 public record ProductVersion(String product, String build, String libtorch, String djl) {
     private static final String RESOURCE = "/steel-version.properties";
 
-    /** Reads them. */
     public static ProductVersion read() {
         try (InputStream in = ProductVersion.class.getResourceAsStream(RESOURCE)) {
             if (in == null) {

@@ -1,2 +1,2 @@
-/** Which program this is. */
+/** The product version and build digest. */
 package org.steelworks.ops.platform.version;

@@ -26,7 +26,10 @@ import org.steelworks.ops.remote.hub.HubHttp.Transient;
 final class BlobDownload {
     private static final int BUFFER_BYTES = 256 << 10;
     private static final Duration LOCK_POLL = Duration.ofMillis(100);
-    /** In stall times: longer than all attempts of a process that is alive, and than its check of the checksum. */
+    /**
+     * The lock timeout as a multiple of the read timeout. It exceeds all retries of a live process, and its checksum
+     * verification.
+     */
     private static final int LOCK_PATIENCE = 20;
 
     /** Requests the file's bytes from an offset. The response has the status 200 or 206. */
@@ -45,7 +48,7 @@ final class BlobDownload {
     private final PartialFiles partials;
     private Path partial;
 
-    /** @param written hears how many of the file's bytes are on the disk */
+    /** @param written receives the number of the file's bytes that are on disk */
     BlobDownload(
             HubSettings settings,
             HubHttp http,
@@ -66,7 +69,7 @@ final class BlobDownload {
         this.partials = new PartialFiles(blob);
     }
 
-    /** @throws IOException a {@link HubException} for a failure of the hub, any other for one of the disk */
+    /** @throws IOException a {@link HubException} for a hub failure, any other type for a disk failure */
     void run() throws IOException {
         BlobLock lock = lock();
         try (lock) {
@@ -90,7 +93,7 @@ final class BlobDownload {
     }
 
     private void complete() throws IOException {
-        // the bytes of an earlier attempt may be what is wrong, so a mismatch gets one fresh attempt
+        // the resumed bytes may be the corrupt ones, so a mismatch gets one attempt from scratch
         for (int attempt = 0; attempt < 2; attempt++) {
             transfer();
             if (verified()) {
@@ -188,7 +191,7 @@ final class BlobDownload {
         }
     }
 
-    /** Checks what is on the disk, whoever wrote it. */
+    /** Verifies the size and checksum of the whole file on disk, including resumed bytes. */
     private boolean verified() throws IOException {
         if (Files.size(partial) != file.size()) {
             return false;

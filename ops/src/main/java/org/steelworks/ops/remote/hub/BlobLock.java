@@ -11,8 +11,8 @@ import java.nio.file.StandardOpenOption;
 import java.util.Optional;
 
 /**
- * The right to write one blob of the cache. It is a {@code flock}, as in {@code huggingface_hub}: Linux keeps Java's own
- * file locks apart from those. It also excludes other threads, and it ends with its process.
+ * An exclusive write lock on one cache blob. It uses {@code flock} like {@code huggingface_hub}, because on Linux
+ * Java's file locks are independent of those. It also excludes other threads, and is released when the process exits.
  */
 public final class BlobLock implements AutoCloseable {
     private static final int O_RDONLY_CLOEXEC = 0x80000;
@@ -38,7 +38,7 @@ public final class BlobLock implements AutoCloseable {
         this.descriptor = descriptor;
     }
 
-    /** Takes the lock; empty where somebody else has it. */
+    /** Tries to acquire the lock. Returns empty if it is already held. */
     public static Optional<BlobLock> tryTake(Path file) throws IOException {
         Files.createDirectories(file.getParent());
         if (!Files.exists(file)) {

@@ -60,7 +60,7 @@ final class CachedRepository {
         return file.isAt(blob(file));
     }
 
-    /** The commit that a name stood for when the hub was last asked. */
+    /** The commit that a name resolved to at the last hub lookup. */
     Optional<HubName> pinned(HubName name) {
         return HubCache.pinned(root, name);
     }
@@ -69,7 +69,7 @@ final class CachedRepository {
         return HubCache.ref(root, name);
     }
 
-    /** Records the commit that a name stands for. */
+    /** Records the commit that a name resolves to. */
     void remember(HubName name, HubName pinned) throws IOException {
         if (!pinned(name).equals(Optional.of(pinned))) {
             Files.createDirectories(ref(name).getParent());
@@ -78,7 +78,7 @@ final class CachedRepository {
         }
     }
 
-    /** Whether the cache has the file, or knows that the commit has none. */
+    /** Whether the cache has the file, or a marker that the commit has no such file. */
     boolean knows(HubName pinned, String file) {
         return Files.isRegularFile(snapshot(pinned).resolve(file)) || Files.exists(absence(pinned, file));
     }

@@ -21,9 +21,9 @@ import org.steelworks.core.hub.HubUse;
 import org.steelworks.core.recipe.ModelConfigReader;
 
 /**
- * Turns hub names into folders of the cache, and downloads what these lack. A commit that is in the cache needs no network.
- * A branch is looked up each time; where that fails, its cached commit is used. Blocks on network and disk until it is
- * done or the thread is interrupted. Thread-safe.
+ * Resolves hub names to cache folders, and downloads missing files. A cached commit needs no network. A branch is
+ * looked up each time, and its cached commit is used if the lookup fails. Blocks on network and disk I/O, and can be
+ * interrupted. Thread-safe.
  */
 public final class Hub implements HubModels {
     private static final String OTHER_CACHE = "set HF_HOME to another folder";
@@ -42,7 +42,7 @@ public final class Hub implements HubModels {
         this.mayConnect = mayConnect;
     }
 
-    /** One that only reads the cache, for threads that must not wait for a network. */
+    /** Returns an instance that only reads the cache, for threads that must not wait for the network. */
     public static Hub cacheOnly(HubSettings settings) {
         return new Hub(settings, HubProgress.NONE, false);
     }
@@ -86,7 +86,7 @@ public final class Hub implements HubModels {
         return resolve(name, part, whole, false);
     }
 
-    /** @param whole false to download only what reading a recipe takes */
+    /** @param whole false to download only the files needed to parse a recipe */
     private HubName resolve(HubName name, HubPart part, boolean whole, boolean adapters) throws HubException {
         CachedRepository cache = cache(name);
         Optional<HubName> copy = cache.pinned(name)
@@ -165,7 +165,7 @@ public final class Hub implements HubModels {
         }
     }
 
-    /** Nobody should wait for gigabytes to learn that the model cannot be used. */
+    /** Rejects an unsupported model before its weights are downloaded. */
     private static void requireSupported(Path config) throws IOException {
         try {
             ModelConfigReader.read(ModelConfigReader.text(config), RepositoryFiles.CONFIG);
@@ -257,7 +257,10 @@ public final class Hub implements HubModels {
                 part);
     }
 
-    /** A branch may have moved to a commit of which only the configuration was fetched. */
+    /**
+     * Adds a hint about another complete cached commit. A branch may have moved to a commit of which only the
+     * configuration was fetched.
+     */
     private HubException withOtherCopy(HubException e, HubName name, HubPart part) {
         return cache(name).snapshots().stream()
                 .filter(snapshot -> !name.pinned() && RepositoryFiles.usable(snapshot, part))

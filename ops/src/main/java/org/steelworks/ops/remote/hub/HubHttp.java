@@ -18,9 +18,9 @@ import org.steelworks.core.hub.HubException;
 import org.steelworks.core.hub.HubException.Kind;
 
 /**
- * Single requests to a hub or a package index. It follows redirects itself, so that the token goes only to the scheme, host and port of the
- * endpoint. It uses {@link HttpURLConnection}, because Java's newer client cannot limit the silence within a body.
- * Not thread-safe.
+ * Sends single requests to a hub or a package index. It follows redirects itself, so that the token goes only to the
+ * endpoint's scheme, host and port. It uses {@link HttpURLConnection}, because Java's newer client has no read timeout
+ * within a body. Not thread-safe.
  */
 final class HubHttp {
     private static final int MAX_REDIRECTS = 10;
@@ -31,10 +31,10 @@ final class HubHttp {
         System.getProperties().putIfAbsent("jdk.http.auth.tunneling.disabledSchemes", "");
     }
 
-    /** A failure that a later attempt may not have. */
+    /** A failure that is worth retrying. */
     static final class Transient extends Exception {
         final HubException failure;
-        /** How long the server asks clients to wait; zero where it does not say. */
+        /** The delay that the server requested, or zero. */
         final Duration retryAfter;
 
         Transient(HubException failure, Duration retryAfter) {
@@ -46,7 +46,7 @@ final class HubHttp {
 
     /** A response whose status and headers have arrived. */
     record Response(HttpURLConnection connection, int status) implements AutoCloseable {
-        /** Empty where the header is missing. */
+        /** Returns the empty string if the header is missing. */
         String header(String name) {
             return Optional.ofNullable(connection.getHeaderField(name)).orElse("");
         }
@@ -81,7 +81,7 @@ final class HubHttp {
         return address.getPort() >= 0 ? address.getPort() : "https".equalsIgnoreCase(address.getScheme()) ? 443 : 80;
     }
 
-    /** What messages call the hub. */
+    /** The hub's host and port, for messages. */
     String hub() {
         return host(endpoint);
     }
@@ -94,7 +94,7 @@ final class HubHttp {
         return origin;
     }
 
-    /** The connection broke while {@code what} was read. */
+    /** Builds the error for a connection that broke while reading {@code what}. */
     Transient broken(String what, IOException e) {
         return new Transient(
                 new HubException(
@@ -188,7 +188,7 @@ final class HubHttp {
                     answered ? Kind.FAILED : Kind.NOT_FOUND,
                     "the " + origin.kind() + " cannot be reached at " + where + " (" + cause(e) + ")",
                     "check the name, the network and the proxy settings, or set " + origin.variable() + " to a mirror");
-            // a machine without a network is told so at once
+            // fail without retries on a machine that has no network
             if (!answered && (!connected || e instanceof SocketTimeoutException)) {
                 throw e instanceof UnknownHostException ? failure : failure.asTemporary();
             }
@@ -203,7 +203,7 @@ final class HubHttp {
                 "write them into the proxy variable, as in https_proxy=http://user:password@host:port");
     }
 
-    /** A few words for a failure of the network. */
+    /** A short description of a network error. */
     static String cause(IOException e) {
         if (e instanceof UnknownHostException) {
             return "unknown host";

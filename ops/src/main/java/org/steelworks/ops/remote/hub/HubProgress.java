@@ -2,7 +2,7 @@ package org.steelworks.ops.remote.hub;
 
 import org.steelworks.core.hub.HubName;
 
-/** Hears how a download is going, on the thread that downloads. */
+/** Receives download progress on the downloading thread. */
 public interface HubProgress {
     /** Ignores everything. */
     HubProgress NONE = new HubProgress() {};

@@ -117,7 +117,7 @@ public record HubSettings(Map<String, String> environment, Duration firstPause) 
         return isOn(NO_TOKEN) ? "unset " + NO_TOKEN + " and set HF_TOKEN" : "set HF_TOKEN";
     }
 
-    /** How long a connection may be silent before it counts as broken. Total time has no limit. */
+    /** How long a connection may be idle before it counts as broken. Total time has no limit. */
     Duration stall() {
         return first("HF_HUB_DOWNLOAD_TIMEOUT")
                 .filter(text -> text.matches("[0-9]{1,12}(\\.[0-9]+)?"))

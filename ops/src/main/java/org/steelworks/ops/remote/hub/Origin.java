@@ -7,11 +7,11 @@ import org.steelworks.core.hub.HubException;
 /**
  * A server from which files are downloaded.
  *
- * @param address without credentials or a trailing slash
- * @param authorization the header's value, for this server alone
- * @param kind what messages call it, such as {@code hub}
- * @param variable names another server of that kind
- * @param higherLimit ends the advice on a rate limit; may be empty
+ * @param address its URL, without credentials or a trailing slash
+ * @param authorization the Authorization header, sent only to this server
+ * @param kind its name in messages, such as {@code hub}
+ * @param variable the setting that selects another such server
+ * @param higherLimit a suffix for the rate-limit hint; may be empty
  */
 record Origin(URI address, Optional<String> authorization, String kind, String variable, String higherLimit) {
     static Origin ofHub(HubSettings settings) throws HubException {

@@ -95,9 +95,9 @@ public final class PackageIndex {
     }
 
     /**
-     * Downloads a file, or continues an earlier download. The target appears once size and checksum are verified.
+     * Downloads a file, or resumes an earlier download. The target appears once size and checksum are verified.
      *
-     * @param written hears how many of the file's bytes are on the disk
+     * @param written receives the number of the file's bytes that are on disk
      */
     public void download(URI address, Path target, long size, String sha256, HubProgress progress, LongConsumer written)
             throws IOException {

@@ -14,9 +14,9 @@ import java.util.stream.Stream;
 import org.steelworks.core.hub.HubException;
 
 /**
- * The proxy for one address, by {@code http_proxy}, {@code https_proxy}, {@code all_proxy} and {@code no_proxy}.
+ * The proxy for one address, from {@code http_proxy}, {@code https_proxy}, {@code all_proxy} and {@code no_proxy}.
  *
- * @param login null where the variable has no credentials
+ * @param login null if the variable has no credentials
  */
 record ProxyChoice(Proxy proxy, PasswordAuthentication login) {
     private static final Pattern ADDRESS = Pattern.compile(

@@ -17,7 +17,10 @@ import org.steelworks.core.hub.HubName;
 import org.steelworks.core.hub.HubPart;
 import org.steelworks.core.hub.HubUse;
 
-/** Fetches the hub models that a run recorded by their commit. The hub is asked only for what the cache has lost. Blocks. */
+/**
+ * Fetches the hub models that a run pinned by commit. Contacts the hub only for files that are no longer cached.
+ * Blocking.
+ */
 public final class RecordedModels implements HubModels {
     private final HubSettings settings;
 
@@ -53,7 +56,7 @@ public final class RecordedModels implements HubModels {
         }
     }
 
-    /** The hub model of a folder in a cache, if that folder lacks it. */
+    /** Returns a cache folder's hub name if the model in it is incomplete. */
     public static Optional<HubName> missing(Path folder) {
         return HubName.ofSnapshot(folder).filter(name -> !RepositoryFiles.usable(folder, HubPart.MODEL));
     }

@@ -69,7 +69,7 @@ final class RemoteCommit {
         files.put(file, RemoteFile.of(file, entry.path("size").asText(), checksum.asText()));
     }
 
-    /** Pinned. */
+    /** The name, pinned to its commit. */
     HubName name() {
         return name;
     }
@@ -79,7 +79,7 @@ final class RemoteCommit {
         return Set.copyOf(files.keySet());
     }
 
-    /** Size and checksum of a file, where they are known without a further request. */
+    /** A file's size and checksum, if they are known without another request. */
     Optional<RemoteFile> known(String file) {
         return files.getOrDefault(file, Optional.empty());
     }
@@ -190,7 +190,7 @@ final class RemoteCommit {
                 "check HF_ENDPOINT and the proxy settings");
     }
 
-    /** @param file empty where the repository as a whole was asked for */
+    /** @param file empty if the request was for the whole repository */
     private HubException refusal(Response response, String file) {
         String code = response.header("X-Error-Code");
         int status = response.status();

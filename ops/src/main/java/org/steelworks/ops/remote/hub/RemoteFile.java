@@ -13,7 +13,7 @@ import java.util.Optional;
  * @param checksum also the name of its blob in the cache: the SHA-256 of a large file, or the Git object id of a small one
  */
 record RemoteFile(String name, long size, String checksum) {
-    /** Empty where the server's values are not a size and a checksum. */
+    /** Returns empty if the server's size or checksum is malformed. */
     static Optional<RemoteFile> of(String name, String size, String checksum) {
         String bare = checksum.replaceFirst("^W/", "").replace("\"", "");
         return size.matches("[0-9]{1,16}") && bare.matches("[0-9a-f]{40}|[0-9a-f]{64}")

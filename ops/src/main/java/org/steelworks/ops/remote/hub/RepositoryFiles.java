@@ -39,9 +39,9 @@ public final class RepositoryFiles {
     private RepositoryFiles() {}
 
     /**
-     * The files of a part other than weights. A repository need not have all of them.
+     * The non-weight files of a part. A repository need not have all of them.
      *
-     * @param whole false for only the few kilobytes that reading a recipe takes
+     * @param whole false for only the few kilobytes needed to parse a recipe
      */
     static List<String> small(HubPart part, boolean whole) {
         List<String> files = new ArrayList<>();
@@ -84,7 +84,7 @@ public final class RepositoryFiles {
         return new HubException(Kind.FAILED, "its " + INDEX + " " + what, "choose another revision or repository");
     }
 
-    /** Whether a snapshot has the files without which a part cannot be used. */
+    /** Whether a snapshot has all files that a part requires. */
     public static boolean usable(Path snapshot, HubPart part) {
         try {
             return switch (part) {

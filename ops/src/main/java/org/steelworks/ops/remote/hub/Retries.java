@@ -41,12 +41,12 @@ final class Retries {
         return Duration.ofSeconds(seconds);
     }
 
-    /** The last attempt got further than all before it, so the count begins again. */
+    /** Resets the failure count, because the last attempt made progress. */
     void progressed() {
         failures = 0;
     }
 
-    /** Waits until the next attempt is due, or throws the failure where there is to be none. */
+    /** Waits until the next attempt is due, or throws the failure if there will be no retry. */
     void after(HubHttp.Transient failed) throws HubException {
         if (++failures >= MAX_ATTEMPTS || failed.retryAfter.compareTo(MAX_PAUSE) > 0) {
             throw failed.failure;
@@ -59,7 +59,7 @@ final class Retries {
         }
     }
 
-    /** Waits that long, unless the thread is interrupted. */
+    /** Sleeps for the given time, or throws if the thread is interrupted. */
     static void pause(Duration time) throws HubException {
         long end = System.nanoTime() + time.toNanos();
         for (long left = time.toNanos(); left > 0; left = end - System.nanoTime()) {

@@ -17,7 +17,10 @@ import org.steelworks.core.s3.S3Cache;
 import org.steelworks.core.s3.S3Url;
 import org.steelworks.ops.remote.hub.BlobLock;
 
-/** What is known about the files in the cache. Its records lie apart from them, because jobs read whole folders. Thread-safe. */
+/**
+ * Metadata about the files in the S3 cache. It is stored separately from them, because jobs read whole folders.
+ * Thread-safe.
+ */
 record CacheRecords(S3Cache cache) {
     private static final long LOCK_POLL_NS = 200_000_000;
 
@@ -25,7 +28,7 @@ record CacheRecords(S3Cache cache) {
         return cache.root().resolve(kind).resolve(Sha256.of(name));
     }
 
-    /** Holds the ETag, and is the lock of the download. */
+    /** The file that stores an object's ETag and serves as its download lock. */
     private Path version(S3Url url) {
         return file("versions", url.toString());
     }

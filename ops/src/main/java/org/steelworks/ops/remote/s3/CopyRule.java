@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.Set;
 import org.steelworks.core.s3.S3Url;
 
-/** Whether a listing can become a local folder. */
+/** Checks that an S3 listing can be represented as a local folder. */
 final class CopyRule {
     /** The object that marks a folder whose upload is unfinished. */
     static final String UNFINISHED = ".steel-upload";

@@ -11,7 +11,6 @@ import org.steelworks.core.io.Daemons;
 
 /** Runs numbered tasks on several threads. The first failure, or an interrupt, stops the others. No task outlives the call. */
 final class Parallel {
-    /** One task. */
     interface Task {
         void run(int number) throws IOException;
     }

@@ -55,7 +55,7 @@ record PartialFile(S3Object object, Path target, long partBytes) {
         return done;
     }
 
-    /** The same, after discarding the parts of any other version. */
+    /** Returns the finished parts, after discarding those of any other version. */
     BitSet resume() throws IOException {
         BitSet done = done();
         if (done.isEmpty()) {

@@ -36,7 +36,10 @@ import software.amazon.awssdk.services.s3.S3ClientBuilder;
 
 /** Sends requests through the SDK. The retries are made here, because the SDK cannot continue a broken response. Thread-safe. */
 final class Requests implements AutoCloseable {
-    /** Requests in flight. One connection to S3 carries about 90 MB/s, so these fill a link of 10 Gbit/s. */
+    /**
+     * The maximum number of requests in flight. One connection to S3 carries about 90 MB/s, so these fill a link of 10
+     * Gbit/s.
+     */
     static final int AT_ONCE = 16;
 
     private static final Duration MAX_PAUSE = Duration.ofSeconds(20);

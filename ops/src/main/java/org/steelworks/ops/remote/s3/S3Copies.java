@@ -26,8 +26,8 @@ import org.steelworks.ops.platform.machine.ByteSize;
 import org.steelworks.ops.remote.hub.BlobLock;
 
 /**
- * Makes the cache's copies equal to what S3 has. An unchanged file is left untouched. Several processes may share a cache. The SDK is
- * loaded with the first request. An instance lists each folder once, and serves one thread.
+ * Syncs the local cache with S3, and leaves unchanged files untouched. Several processes may share a cache. The SDK is
+ * loaded with the first request. An instance lists each folder only once. Not thread-safe.
  */
 public final class S3Copies implements AutoCloseable {
     private final Supplier<S3Settings> settings;
@@ -37,7 +37,7 @@ public final class S3Copies implements AutoCloseable {
     private final Map<S3Url, List<S3Object>> listings = new HashMap<>();
     private S3Storage storage;
 
-    /** With the cache and the credentials of this process. */
+    /** Uses this process's cache and credentials. */
     public S3Copies(S3Progress progress) {
         this(S3Settings::ofEnvironment, S3Cache.ofProcess(), progress);
     }
@@ -49,7 +49,7 @@ public final class S3Copies implements AutoCloseable {
         this.progress = progress;
     }
 
-    /** Whether this machine has all that the inputs held when it last listed them. Sends no request. */
+    /** Whether the cache has every object from the inputs' last listings. Sends no request. */
     public static boolean areComplete(List<S3Input> inputs) throws IOException {
         for (S3Input input : inputs) {
             if (!new CacheRecords(S3Cache.ofProcess()).isComplete(input)) {
@@ -88,7 +88,10 @@ public final class S3Copies implements AutoCloseable {
         download(folder, missing);
     }
 
-    /** Adapters and runs name other files, which a job's access check would not have seen. */
+    /**
+     * Requires a complete Hugging Face model. Adapters and runs refer to other files, which would bypass the job's
+     * access check.
+     */
     public void requireModel(S3Url folder) throws IOException {
         Set<String> names = listing(folder).stream()
                 .map(object -> folder.relativize(object.url()))
@@ -140,7 +143,10 @@ public final class S3Copies implements AutoCloseable {
         return missing;
     }
 
-    /** Deletes outdated files. A model's description must not lie beside older weights, but a look at an index leaves the shards alone. */
+    /**
+     * Deletes outdated files, so that a model's configuration is never paired with older weights. Fetching only an
+     * index leaves the shards untouched.
+     */
     private void prune(S3Input input, List<S3Object> objects) throws IOException {
         if (input.part() == S3Input.Part.INDEX) {
             return;

@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 
-/** Where a process has its credentials for S3, so that they can be kept from jobs. */
+/** The variables and files that hold a process's S3 credentials, so that they can be hidden from jobs. */
 public final class S3Credentials {
     private static final List<String> VALUES = List.of(
             "AWS_ACCESS_KEY_ID",
@@ -23,13 +23,13 @@ public final class S3Credentials {
 
     private S3Credentials() {}
 
-    /** Removes them from the environment of a process that is about to start. */
+    /** Removes the credentials from the environment of a process that is about to start. */
     public static void removeFrom(Map<String, String> environment) {
         VALUES.forEach(environment::remove);
         FILES.forEach(environment::remove);
     }
 
-    /** The files and folders that may hold them. */
+    /** The files and folders that may hold credentials. */
     public static List<Path> files(Map<String, String> environment) {
         String home = environment.getOrDefault("HOME", System.getProperty("user.home"));
         return Stream.concat(Stream.of("~/.aws"), FILES.stream().map(name -> environment.getOrDefault(name, "")))

@@ -23,7 +23,7 @@ public record S3Input(S3Url url, Part part) {
         INDEX("index\\.json"),
         /** A Hugging Face model, without its subfolders and weights in other formats. */
         MODEL("[^/]*\\.safetensors|" + Part.SMALL),
-        /** Its configuration, tokenizer and licence. */
+        /** A model's configuration, tokenizer and licence. */
         DESCRIPTION(Part.SMALL);
 
         private static final String SMALL = "[^/]*\\.(json|txt|jinja|model|md)";
@@ -40,7 +40,7 @@ public record S3Input(S3Url url, Part part) {
         return part.names.matcher(name).matches() || (part != Part.INDEX && ModelLicence.isLicenceFile(name));
     }
 
-    /** The inputs among the paths of a run on this machine. */
+    /** Returns an input for each path that points into this machine's S3 cache. */
     public static List<S3Input> among(Stream<String> paths, Part part) {
         return paths.filter(Objects::nonNull)
                 .flatMap(path -> S3Cache.ofProcess().url(Path.of(path)).stream())
@@ -69,9 +69,9 @@ public record S3Input(S3Url url, Part part) {
     }
 
     /**
-     * What a training run still has to copy into its folder.
+     * The inputs that a training run still has to copy into its folder.
      *
-     * @param encoded whether its examples are there
+     * @param encoded whether its examples are already tokenized
      */
     public static List<S3Input> ofStart(RunSpec.Training run, boolean encoded) {
         List<S3Input> inputs =

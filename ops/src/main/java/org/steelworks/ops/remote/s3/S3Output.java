@@ -52,7 +52,7 @@ public final class S3Output implements Closeable {
         }
     }
 
-    /** Where the command writes. */
+    /** The local path that the command writes to. */
     public Path path() {
         return files().resolve(url.name());
     }
@@ -61,7 +61,7 @@ public final class S3Output implements Closeable {
         return work.resolve("files");
     }
 
-    /** Exists once the local result is complete, and names what made it. */
+    /** A file that exists once the local result is complete, and identifies the command that produced it. */
     private Path madeBy() {
         return work.resolve("made-by");
     }
@@ -130,9 +130,10 @@ public final class S3Output implements Closeable {
     }
 
     /**
-     * Refuses a URL that is taken, for a result that is one file.
+     * Checks that the URL is free for a single-file result.
      *
-     * @param beside names that the command may write next to it; those that are taken get an empty local file, so that it avoids them
+     * @param beside candidate names of sibling files; each one that exists in S3 gets an empty local placeholder, so
+     *     that the command avoids it
      */
     public void claimFile(List<String> beside) throws IOException {
         if (url.key().isEmpty()
@@ -148,7 +149,7 @@ public final class S3Output implements Closeable {
         }
     }
 
-    /** Uploads the file and one beside it, whose URL it returns. */
+    /** Uploads the file and one sibling, and returns the sibling's URL. */
     public S3Url publishFile(Path beside, S3Progress progress) throws IOException {
         S3Url other = url.parent().resolve(beside.getFileName().toString());
         upload(Map.of(url, path()), progress);

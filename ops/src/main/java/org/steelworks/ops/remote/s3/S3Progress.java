@@ -4,7 +4,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongConsumer;
 import org.steelworks.core.s3.S3Url;
 
-/** Follows the transfer of a folder. */
+/** Receives the progress of a folder transfer. */
 public interface S3Progress {
     S3Progress NONE = (url, done, total) -> {};
 

@@ -7,13 +7,13 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * How S3 is reached.
+ * S3 connection settings.
  *
- * @param environment has the standard variables of AWS, including credentials
- * @param attempts how often in a row a request may fail without progress
- * @param firstPause the longest pause after the first failure; it doubles with each further one
- * @param silence after which a connection that moves no byte is given up
- * @param partBytes of one request of a transfer; S3 demands at least 5 MiB
+ * @param environment the standard AWS variables, including credentials
+ * @param attempts the maximum number of consecutive failures without progress
+ * @param firstPause the maximum backoff after the first failure; it doubles with each further one
+ * @param silence the idle timeout of a connection
+ * @param partBytes the part size of a transfer; S3 requires at least 5 MiB
  */
 public record S3Settings(
         Map<String, String> environment, int attempts, Duration firstPause, Duration silence, long partBytes) {

@@ -170,12 +170,12 @@ public final class S3Storage implements AutoCloseable {
         return put(url, bytes, PutObjectRequest.builder());
     }
 
-    /** The same, but fails with {@link Kind#CHANGED} if the object exists. */
+    /** Creates an object, or fails with {@link Kind#CHANGED} if it exists. */
     public String putIfAbsent(S3Url url, byte[] bytes) throws IOException {
         return put(url, bytes, PutObjectRequest.builder().ifNoneMatch("*"));
     }
 
-    /** The same, but fails with {@link Kind#CHANGED} unless the object has this ETag. */
+    /** Replaces an object, or fails with {@link Kind#CHANGED} unless it has this ETag. */
     public String putIfMatch(S3Url url, byte[] bytes, String etag) throws IOException {
         try {
             return put(url, bytes, PutObjectRequest.builder().ifMatch(etag));
@@ -216,7 +216,7 @@ public final class S3Storage implements AutoCloseable {
         return upload(file, 0, Files.size(file), url);
     }
 
-    /** The same for a range of the file. */
+    /** Uploads a range of a file, and returns the ETag. */
     public String upload(Path file, long offset, long length, S3Url url) throws IOException {
         return upload(file, offset, length, url, bytes -> {});
     }
@@ -227,7 +227,7 @@ public final class S3Storage implements AutoCloseable {
         }
     }
 
-    /** @param progress receives each further number of bytes, on any thread */
+    /** @param progress receives byte increments, on any thread */
     public void uploadAll(Map<S3Url, Path> files, LongConsumer progress) throws IOException {
 
         List<S3Url> urls = List.copyOf(files.keySet());
@@ -245,7 +245,7 @@ public final class S3Storage implements AutoCloseable {
         downloadAll(Map.of(target, object), bytes -> {});
     }
 
-    /** @param progress receives each further number of bytes, on any thread */
+    /** @param progress receives byte increments, on any thread */
     public void downloadAll(Map<Path, S3Object> files, LongConsumer progress) throws IOException {
 
         List<Path> targets = List.copyOf(files.keySet());

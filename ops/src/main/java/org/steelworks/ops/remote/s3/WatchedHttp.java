@@ -61,7 +61,7 @@ final class WatchedHttp implements SdkHttpClient {
         return prepared;
     }
 
-    /** The calling thread has read its response. */
+    /** Stops watching the calling thread's request, after its response was read. */
     void finished() {
         calls.remove(Thread.currentThread());
     }

@@ -6,9 +6,8 @@ import java.util.Locale;
 import java.util.function.ToDoubleFunction;
 
 /**
- * Draws curves over steps as SVG: nice ticks, grid, a line each; gaps where a value is not finite. Colours come from CSS
- * classes ({@code chart-line}, {@code chart-grid}, {@code chart-axis}, {@code chart-mark}); {@link #standalone} adds
- * them for files.
+ * Renders curves over training steps as an SVG line chart. Non-finite values leave gaps. Colours come from CSS classes
+ * ({@code chart-line}, {@code chart-grid}, {@code chart-axis}, {@code chart-mark}), which {@link #standalone} embeds.
  */
 public final class LineChart {
     private static final int WIDTH = 640;
@@ -18,14 +17,14 @@ public final class LineChart {
     private static final int TOP = 14;
     private static final int BOTTOM = 30;
     private static final int TICKS = 5;
-    /** So many points are shown as dots besides. */
+    /** A curve with at most this many points also gets a dot at each point. */
     private static final int FEW = 40;
 
-    /** Colours of the curves of one chart, in a file. Pages have them as the classes {@code series-0} and so on. */
+    /** Curve colours in a standalone file. Web pages define them as the classes {@code series-0} and so on. */
     private static final List<String> COLOURS =
             List.of("#1f5fbf", "#c2410c", "#0d7045", "#9333ea", "#b8860b", "#0e7490", "#be185d", "#475569");
 
-    /** Curves of one chart at most. */
+    /** The maximum number of curves in one chart. */
     public static final int MAX_CURVES = 8;
 
     private static final int LEGEND_LINE = 16;
@@ -33,7 +32,7 @@ public final class LineChart {
     /** A value at a step. */
     public record Point(long step, double value) {}
 
-    /** What a chart shows. */
+    /** A named series of points. */
     public record Curve(String title, List<Point> points) {
         public Curve {
             points = List.copyOf(points);
@@ -123,7 +122,7 @@ public final class LineChart {
         return HEIGHT - BOTTOM - (value - axis.low()) / (axis.high() - axis.low()) * (HEIGHT - TOP - BOTTOM);
     }
 
-    /** The chart for a page: no colours of its own. */
+    /** Returns SVG to embed in a page, which supplies the colours. */
     public String svg() {
         StringBuilder out = new StringBuilder();
         open(out, HEIGHT);
@@ -131,7 +130,7 @@ public final class LineChart {
         return out.append("</svg>").toString();
     }
 
-    /** The chart for a file: with colours and a white ground. Several curves get a legend. */
+    /** Returns a complete SVG file with colours and a white background. Several curves get a legend. */
     public String standalone() {
         StringBuilder out = new StringBuilder("<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n");
         int legend = curves.size() > 1 ? curves.size() : 0;
@@ -228,7 +227,7 @@ public final class LineChart {
         }
     }
 
-    /** Shows its numbers to who points at it. */
+    /** Draws a dot with its step and value as a tooltip. */
     private void dot(StringBuilder out, Point point, String series) {
         out.append("<circle class=\"chart-dot" + series + "\" r=\"3\" cx=\"")
                 .append(number(x(point.step())))

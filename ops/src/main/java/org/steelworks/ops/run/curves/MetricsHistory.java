@@ -18,7 +18,7 @@ public final class MetricsHistory {
     private final MetricsTail tail;
     private final ThinnedSteps steps = new ThinnedSteps();
     private final ThinnedSteps validated = new ThinnedSteps();
-    /** The newest line, where it was not parsed. */
+    /** The newest line if it was skipped without parsing, otherwise null. */
     private byte[] passed;
 
     private long passedUnreadable;
@@ -33,9 +33,7 @@ public final class MetricsHistory {
     }
 
     /**
-     * Reads what is new. A file that is not there yet has no steps; one that became shorter is read again.
-     *
-     * @throws IOException when it cannot be read
+     * Reads newly appended lines. A missing file counts as empty, and a truncated file is read again from its start.
      */
     public synchronized void refresh() throws IOException {
         if (tail.position() == 0) {
@@ -64,12 +62,15 @@ public final class MetricsHistory {
         validated.restore(state.validated());
     }
 
-    /** Spares later readers what was read so far. Only for the node that coordinates the run. */
+    /**
+     * Saves the position and state, so that later readers can skip the lines read so far. Only the node that
+     * coordinates the run may call this.
+     */
     synchronized void saveBookmark() {
         mark.moveTo(tail.position(), () -> new State(tail.position(), unreadable(), steps.state(), validated.state()));
     }
 
-    /** Parses what is shown alone: most lines of a long run are not. */
+    /** Parses a line only if it will be plotted. Most lines of a long run are not. */
     private void take(byte[] bytes, int from, int length) throws IOException {
         if (steps.wantsNext() || StepMetricsJson.isValidated(bytes, from, length)) {
             passed = null;
@@ -87,7 +88,10 @@ public final class MetricsHistory {
         }
     }
 
-    /** Steps 1, 1 + stride, 1 + 2 stride, … and the newest; besides them, thinned out alike, those that were validated. */
+    /**
+     * Returns steps 1, 1 + stride, 1 + 2 stride, … and the newest, merged with the validation steps, which are
+     * downsampled separately.
+     */
     public synchronized List<StepMetrics> points() {
         SortedMap<Long, StepMetrics> points = new TreeMap<>();
         steps.points().forEach(point -> points.put(point.step(), point));
@@ -95,7 +99,7 @@ public final class MetricsHistory {
         return new ArrayList<>(points.values());
     }
 
-    /** Lines that were to be shown and are no metrics. */
+    /** The number of lines that were selected for plotting but could not be parsed. */
     public synchronized long unreadable() {
         return tail.unreadable() + passedUnreadable;
     }

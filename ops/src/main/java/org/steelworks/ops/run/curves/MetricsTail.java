@@ -12,16 +12,16 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.steelworks.core.io.Disk;
 
-/** Reads {@code metrics.jsonl} as it grows: whole lines only, each once. One thread at a time. */
+/** Follows {@code metrics.jsonl} as it grows, and delivers each complete line once. Not thread-safe. */
 public final class MetricsTail {
     private static final int READ_BYTES = 256 << 10;
     private static final int PROBE_BYTES = 4 << 10;
     private static final Pattern LINE_START = Pattern.compile("\n\\{\"step\": ?(\\d{1,18}),");
 
-    /** Takes a line without its end; the bytes are only its own during the call. */
+    /** Receives a line without its terminator. The bytes are valid only during the call. */
     @FunctionalInterface
     public interface Lines {
-        /** @throws IOException where it is no metrics */
+        /** @throws IOException if the line is not a metrics record */
         void take(byte[] bytes, int from, int length) throws IOException;
     }
 
@@ -34,16 +34,15 @@ public final class MetricsTail {
     }
 
     /**
-     * Gives what was appended since the last time. A file that is not there yet has no steps.
+     * Delivers the steps appended since the last call. A missing file counts as empty.
      *
-     * @param restart called first where the file became shorter and is read from its start again
-     * @throws IOException when it cannot be read
+     * @param restart called first if the file was truncated and is read again from its start
      */
     void read(Runnable restart, Consumer<StepMetrics> steps) throws IOException {
         readLines(restart, (bytes, from, length) -> steps.accept(StepMetricsJson.parse(bytes, from, length)));
     }
 
-    /** The same, for a reader that need not parse every line. */
+    /** Delivers the appended lines unparsed, for callers that need only some of them. */
     public void readLines(Runnable restart, Lines lines) throws IOException {
         if (!Files.isRegularFile(path)) {
             return;
@@ -114,7 +113,7 @@ public final class MetricsTail {
         }
     }
 
-    /** Whole lines that were no metrics. */
+    /** The number of complete lines that could not be parsed. */
     long unreadable() {
         return unreadable;
     }

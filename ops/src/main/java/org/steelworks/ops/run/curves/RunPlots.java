@@ -7,16 +7,16 @@ import java.util.List;
 import org.steelworks.core.io.Disk;
 
 /**
- * Writes {@code loss.svg}, {@code learning_rate.svg} and, once there is any, {@code validation_loss.svg} of a run, each
- * replaced as a whole.
+ * Writes a run's {@code loss.svg}, {@code learning_rate.svg} and, after the first validation,
+ * {@code validation_loss.svg}. Each file is replaced atomically.
  */
 public final class RunPlots {
     private RunPlots() {}
 
     /**
-     * Draws what a run has so far.
+     * Plots the given steps.
      *
-     * @param folder {@code plots} in the run's folder; created where missing
+     * @param folder {@code plots} in the run folder; created if missing
      */
     public static void write(Path folder, List<StepMetrics> points) throws IOException {
         Files.createDirectories(folder);
@@ -33,9 +33,9 @@ public final class RunPlots {
     }
 
     /**
-     * Draws another curve.
+     * Plots an additional curve.
      *
-     * @param name of the file, without its ending
+     * @param name the file name without its extension
      */
     public static void write(Path folder, String name, LineChart.Curve curve) throws IOException {
         Files.createDirectories(folder);

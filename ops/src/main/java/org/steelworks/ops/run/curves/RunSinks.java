@@ -13,16 +13,18 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.actor.typed.javadsl.Receive;
 
 /**
- * Takes a run's {@code metrics.jsonl} further: TensorBoard event files, plots, Prometheus meters. Only reads what the run
- * wrote, so it can lag or fail without touching the run; a step that the event files have is not taken again. Spawn one
- * for each run, as a child of the run's actor, on the blocking dispatcher: it ends with its parent and then takes what is
- * left. A disk that refuses is tried again at the next tick.
+ * Exports a run's {@code metrics.jsonl} to TensorBoard event files, plots and Prometheus meters. It only reads the
+ * run's output, so it can lag or fail without affecting training. Steps that are already in the event files are
+ * skipped. I/O errors are retried at the next tick.
+ *
+ * <p>Spawn one per run on the blocking dispatcher, as a child of the run's actor. It exports the remaining steps when
+ * its parent stops.
  */
 public final class RunSinks extends AbstractBehavior<RunSinks.Command> {
     private static final Duration LOOK_EVERY = Duration.ofSeconds(1);
     private static final long PLOT_EVERY_MS = 10_000;
 
-    /** Only its own ticks. */
+    /** The actor receives only its own timer ticks. */
     public sealed interface Command {}
 
     private record Look() implements Command {}
@@ -53,10 +55,10 @@ public final class RunSinks extends AbstractBehavior<RunSinks.Command> {
     }
 
     /**
-     * Sinks of one run.
+     * Creates the exporter of one run.
      *
-     * @param dir the run's folder
-     * @param host part of the event files' names: the node's name
+     * @param dir the run folder
+     * @param host the node's name, used in the event file names
      */
     public static Behavior<Command> create(String job, Path dir, StepListener meters, Clock clock, String host) {
         return Behaviors.setup(context -> Behaviors.withTimers(timers -> {
@@ -111,7 +113,7 @@ public final class RunSinks extends AbstractBehavior<RunSinks.Command> {
         refusal = "";
     }
 
-    /** Said once for each reason, though it is tried every second. */
+    /** Logs an error only when it changes, because the export is retried every second. */
     private void refused(String why) {
         if (!why.equals(refusal)) {
             refusal = why;

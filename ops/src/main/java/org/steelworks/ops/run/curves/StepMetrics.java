@@ -4,21 +4,21 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * One stable step, as {@code metrics.jsonl} has it.
+ * The metrics of one stable step, as stored in {@code metrics.jsonl}.
  *
- * @param step from 1
- * @param loss mean over the step's leaves
- * @param gradNorm norm before clipping
- * @param lr learning rate
- * @param tokens of this step
- * @param tokensTotal of all steps up to this one
- * @param seconds the step took
- * @param tokensPerSecond of this step
- * @param mfu share of the device's peak that the model's arithmetic used, null where the peak is unknown
- * @param workers that took part
- * @param generation in which it became stable
- * @param validationLoss mean loss of the weights after it on the validation sets, null where they were not validated
- * @param validationLossBefore the same of the weights before it; only the first step has it
+ * @param step 1-based
+ * @param loss the mean over the step's leaves
+ * @param gradNorm the gradient norm before clipping
+ * @param lr the learning rate
+ * @param tokens the tokens in this step
+ * @param tokensTotal the cumulative token count
+ * @param seconds the step's duration
+ * @param tokensPerSecond the step's throughput
+ * @param mfu model FLOPs utilization as a fraction, or null if the device's peak is unknown
+ * @param workers the number of workers
+ * @param generation the generation in which the step became stable
+ * @param validationLoss the mean validation loss after the step, or null if no validation ran
+ * @param validationLossBefore the validation loss before the step; set only for the first step
  * @param dataWait the longest time in seconds that a worker waited for its data
  */
 public record StepMetrics(
@@ -38,8 +38,8 @@ public record StepMetrics(
         double dataWait) {
 
     /**
-     * The validations of a run in the order of the steps: points of which the step and the validation loss alone count, that
-     * of the weights before the first step at step 0.
+     * Returns one point per validation, in step order. Only the step and the validation loss of a point are meaningful.
+     * The validation of the initial weights is at step 0.
      */
     public static List<StepMetrics> validations(List<StepMetrics> points) {
         return points.stream().flatMap(StepMetrics::validations).toList();
@@ -50,7 +50,7 @@ public record StepMetrics(
         return Stream.concat(before, validationLoss == null ? Stream.empty() : Stream.of(this));
     }
 
-    /** What is known of the weights before this step, as a point of its own. */
+    /** Returns the validation before this step as a separate point. */
     StepMetrics before() {
         return new StepMetrics(
                 step - 1,

@@ -14,20 +14,20 @@ public final class StepMetricsJson {
     /** Only in lines of steps whose weights were validated. */
     public static final String VALIDATION_LOSS = "validation_loss";
 
-    /** Only in the line of the first step, where the weights before it were validated. */
+    /** Only in the line of the first step, if the initial weights were validated. */
     public static final String VALIDATION_LOSS_BEFORE = "validation_loss_before";
 
-    /** Instead of a loss where answers are rewarded: the mean reward of the most likely answers to held-out prompts. */
+    /** Replaces the validation loss in runs with rewards: the mean reward of greedy completions of held-out prompts. */
     public static final String VALIDATION_REWARD = "validation_reward";
 
-    /** As {@link #VALIDATION_LOSS_BEFORE}. */
+    /** The reward counterpart of {@link #VALIDATION_LOSS_BEFORE}. */
     public static final String VALIDATION_REWARD_BEFORE = "validation_reward_before";
 
     private static final byte[] VALIDATION = "\"validation_".getBytes(StandardCharsets.US_ASCII);
 
     private StepMetricsJson() {}
 
-    /** The fields in the order of the contract. */
+    /** Serializes a step, with the fields in their documented order. */
     public static ObjectNode object(StepMetrics m) {
         ObjectNode node = JsonNodeFactory.instance.objectNode();
         node.put("step", m.step());
@@ -61,7 +61,7 @@ public final class StepMetricsJson {
         }
     }
 
-    /** Whether a line may have one of the keys of validated weights. */
+    /** Checks, without parsing, whether a line may contain a validation key. */
     static boolean isValidated(byte[] bytes, int from, int length) {
         int last = from + length - VALIDATION.length;
         for (int i = from; i <= last; i++) {
@@ -73,7 +73,6 @@ public final class StepMetricsJson {
         return false;
     }
 
-    /** Reads a line. */
     static StepMetrics parse(byte[] bytes, int from, int length) throws IOException {
         JsonNode node = JSON.readTree(bytes, from, length);
         if (node == null || !node.path("step").isIntegralNumber()) {

@@ -16,8 +16,9 @@ import java.util.zip.CRC32C;
 import org.steelworks.core.io.Disk;
 
 /**
- * Writes a TensorBoard event file: records of length, masked CRC32C of the length, protobuf bytes, masked CRC32C of the
- * bytes, little-endian. Scalars only. Each opening makes a new file, as TensorBoard expects of a resumed run. One thread.
+ * Writes scalars to a TensorBoard event file. A record consists of the length, its masked CRC32C, the protobuf bytes
+ * and their masked CRC32C, all little-endian. Each instance creates a new file, as TensorBoard expects of a resumed
+ * run. Not thread-safe.
  */
 public final class TensorBoardFile implements AutoCloseable {
     private static final int MASK_DELTA = 0xa282ead8;
@@ -51,7 +52,7 @@ public final class TensorBoardFile implements AutoCloseable {
         }
     }
 
-    /** Writes a step's loss, gradient norm, learning rate, throughput, and what else it has. */
+    /** Writes a step's loss, gradient norm, learning rate, throughput and other metrics. */
     public void write(StepMetrics metrics) throws IOException {
         if (metrics.validationLossBefore() != null) {
             scalars(metrics.step() - 1, validation(metrics.validationLossBefore()));
@@ -114,7 +115,7 @@ public final class TensorBoardFile implements AutoCloseable {
         channel.close();
     }
 
-    /** A protobuf message under construction: field numbers and wire types by hand, there are four of them. */
+    /** A minimal protobuf encoder for the four wire types that events use. */
     private static final class Message {
         private final ByteArrayOutputStream out = new ByteArrayOutputStream();
 

@@ -8,17 +8,20 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import org.steelworks.core.io.Disk;
 
-/** Looks up how far the event files of a folder go, so that a resumed run does not write a step twice. */
+/** Finds the last step in a folder's event files, so that a resumed run does not write a step twice. */
 final class TensorBoardSteps {
     private static final int STEP_FIELD = 2;
-    /** A record's length and the checksum of that. */
+    /** A record's length field and its checksum. */
     private static final int HEADER_BYTES = 12;
-    /** Room for several records. */
+    /** Large enough for several records. */
     private static final int WINDOW_BYTES = 8 << 10;
 
     private TensorBoardSteps() {}
 
-    /** The highest step in the folder's event files, 0 where there is none. A torn last record does not count. */
+    /**
+     * Returns the highest step in the folder's event files, or 0 if there is none. A partially written last record is
+     * ignored.
+     */
     static long last(Path folder) throws IOException {
         if (!Files.isDirectory(folder)) {
             return 0;

@@ -3,7 +3,10 @@ package org.steelworks.ops.run.curves;
 import java.util.ArrayList;
 import java.util.List;
 
-/** A growing list of steps in bounded memory: keeps every {@code stride}-th, doubling the stride when it has too many. */
+/**
+ * Downsamples a growing list of steps in bounded memory. Keeps every {@code stride}-th step, and doubles the stride
+ * when full.
+ */
 final class ThinnedSteps {
     private static final int CAPACITY = 2048;
 
@@ -32,17 +35,17 @@ final class ThinnedSteps {
         last = null;
     }
 
-    /** Whether the next step is one of those that are kept. */
+    /** Whether the next step will be kept. */
     boolean wantsNext() {
         return seen % stride == 0;
     }
 
-    /** Counts a step that is not wanted. */
+    /** Counts a step without keeping it. */
     void skip() {
         seen++;
     }
 
-    /** The newest step, if it is not wanted otherwise. */
+    /** Sets the newest step, if it was skipped. */
     void newest(StepMetrics metrics) {
         last = metrics;
     }

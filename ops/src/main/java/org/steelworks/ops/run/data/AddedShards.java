@@ -20,18 +20,18 @@ import org.steelworks.ops.platform.child.TaskProgress;
 import org.steelworks.ops.run.files.RunDataFile;
 
 /**
- * Shards that somebody wants to add to a run: opened in this process, read once, and found fit for it.
+ * Shards to add to a run, opened in this process, read once and validated.
  *
- * @param offer closed by its owner, unless a {@link RunData} takes the shards over
+ * @param offer the open shards; the caller closes them unless a {@link RunData} takes ownership
  */
 public record AddedShards(ShardOffer offer, Addition addition) implements AutoCloseable {
 
     /**
-     * Opens them. Takes as long as the disk needs to read them.
+     * Opens and validates the shards. Blocks while they are read from disk.
      *
-     * @param paths absolute shard files or folders of them
-     * @param set the set that they are for: its number from 0, or its path; null where the run has only one
-     * @throws InvalidShard where they cannot join, naming which and why
+     * @param paths absolute paths of shard files or folders
+     * @param set the target shard set, as a 0-based index or a path; may be null if the run has only one
+     * @throws InvalidShard if a shard cannot be added; the message names the shard and the cause
      */
     public static AddedShards open(RunSpec.Training spec, RunDataFile data, List<Path> paths, String set)
             throws IOException {
@@ -54,11 +54,11 @@ public record AddedShards(ShardOffer offer, Addition addition) implements AutoCl
     }
 
     /**
-     * What is to be opened.
+     * Builds the request to open the shards.
      *
-     * @param paths absolute shard files or folders of them
+     * @param paths absolute paths of shard files or folders
      * @param set as for {@link #open}
-     * @throws InvalidShard where the run has no such set, or takes no additions
+     * @throws InvalidShard if the run has no such set, or does not support additions
      */
     public static ShardRequest.Added added(RunSpec.Training spec, List<String> paths, String set) throws InvalidShard {
         int number = set(new SetNames(spec.data().train()), set);
@@ -67,10 +67,10 @@ public record AddedShards(ShardOffer offer, Addition addition) implements AutoCl
     }
 
     /**
-     * What joins a run of shards that were opened. Reads the recipe's tokenizer.
+     * Validates opened shards against the run, and returns the addition to record. Reads the recipe's tokenizer.
      *
-     * @param packed how they and the run's other shards were packed
-     * @throws InvalidShard where they cannot join, naming which and why
+     * @param packed how these shards and the run's existing shards were packed
+     * @throws InvalidShard if a shard cannot be added; the message names the shard and the cause
      */
     public static Addition addition(
             RunSpec.Training spec,

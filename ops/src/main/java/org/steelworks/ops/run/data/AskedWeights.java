@@ -6,15 +6,15 @@ import org.steelworks.core.spec.DataSpec;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.data.growth.InvalidMixture;
 
-/** Weights that somebody asks for, as far as the recipe says whether its run can have them. */
+/** Validates requested mixture weights against a run's recipe. */
 public final class AskedWeights {
     private AskedWeights() {}
 
     /**
-     * The weights by number of their set.
+     * Returns the weights by shard set index.
      *
-     * @param named by number or path of a set
-     * @throws InvalidMixture where the run has no such sets, or no mixture that could be changed
+     * @param named the weights, keyed by a set's index or path
+     * @throws InvalidMixture if a set does not exist, or the run's mixture cannot be changed
      */
     public static Map<Integer, Double> of(RunSpec.Training spec, Map<String, Double> named) throws InvalidMixture {
         SetNames names = new SetNames(spec.data().train());

@@ -6,7 +6,7 @@ import org.steelworks.core.job.JobAnswer;
 import org.steelworks.data.growth.Addition;
 import org.steelworks.data.growth.MixtureChange;
 
-/** What whoever changes the data of a job is told. */
+/** Builds the replies to requests that change a job's data. */
 public final class DataAnswers {
     private DataAnswers() {}
 

@@ -14,7 +14,10 @@ import org.steelworks.core.hub.HubName;
 import org.steelworks.core.io.Disk;
 import org.steelworks.ops.remote.hub.RepositoryFiles;
 
-/** Digest of what a model folder says: its weights and configuration by name and content, wherever it lies. */
+/**
+ * Hashes the names and contents of a model folder's weight and configuration files. The folder's path does not affect
+ * the digest.
+ */
 final class FolderDigest {
     private FolderDigest() {}
 

@@ -22,8 +22,8 @@ import org.steelworks.ops.run.files.RunDataFile;
 import org.steelworks.ops.run.files.RunFolder;
 
 /**
- * The data of a run, opened in this process for whoever reads its samples without a cluster. Opening hashes new or
- * changed shards; call it on a blocking dispatcher. One thread. Close it once nobody reads blocks.
+ * A run's data, opened in this process to read samples without a cluster. Opening hashes new or changed shards, so do
+ * it on a blocking dispatcher. Close it after the last block has been read. Not thread-safe.
  */
 public final class RunData implements AutoCloseable {
     private final RunDataState book;
@@ -37,10 +37,10 @@ public final class RunData implements AutoCloseable {
     }
 
     /**
-     * Opens the shard sets of a recipe, with all that was changed in the run's data.
+     * Opens a recipe's shard sets, including all later changes to the run's data.
      *
-     * @param dir folder of the run; may not exist yet
-     * @throws IOException naming file, cause and remedy where a shard or index cannot be used
+     * @param dir the run folder, which need not exist yet
+     * @throws IOException if a shard or index cannot be used; the message gives the file, cause and remedy
      */
     public static RunData open(RunSpec.Training spec, Path dir) throws IOException {
         DataRecord known = RunDataFile.read(dir);
@@ -62,7 +62,10 @@ public final class RunData implements AutoCloseable {
                 ShardCopies.NONE.with(FetchInputs.shards(ChildTasks.IN_PROCESS)));
     }
 
-    /** The {@link #recipeDigest} alone, which needs neither the tokenizer nor the digest of an adapter's base. */
+    /**
+     * Computes only the {@link #recipeDigest}, which needs neither the tokenizer nor the digest of an adapter's base
+     * model.
+     */
     public static String recipeDigestOf(RunSpec.Training spec, Path dir) throws IOException {
         DataRecord known = RunDataFile.read(dir);
         try (RunShards shards = shards(spec, dir, known)) {
@@ -70,22 +73,22 @@ public final class RunData implements AutoCloseable {
         }
     }
 
-    /** Takes shards over that were added to the run; they are read once the record gives them their place. */
+    /** Takes ownership of added shards. They are read once the record assigns them a position in the sample order. */
     public void take(AddedShards added) {
         shards = shards.with(added.addition().set(), added.offer());
     }
 
-    /** All shards of the run, and where they come in. */
+    /** All shards of the run, and the positions at which they enter the sample order. */
     public RunDataFile record() {
         return book.record();
     }
 
-    /** The ledger of what has its place. */
+    /** The data ledger, without changes that have no position yet. */
     public DataLedger ledger() {
         return book.ledger();
     }
 
-    /** The samples of that ledger. */
+    /** The samples of the current ledger. */
     public BlockSource blocks() {
         if (!book.ledger().equals(ledger)) {
             try {
@@ -102,17 +105,17 @@ public final class RunData implements AutoCloseable {
         ledger = of;
     }
 
-    /** Samples of each step. */
+    /** Maps each step to its samples. */
     public FeedPlan feed() {
         return book.feed();
     }
 
-    /** Digest of the recipe with the data that the run began with. */
+    /** The digest of the recipe and the run's initial data. */
     public String recipeDigest() {
         return book.recipeDigest();
     }
 
-    /** What a checkpoint of the run says of itself after a step. */
+    /** Returns the metadata for a checkpoint after the given step. */
     public CheckpointFacts facts(long step, long appliedSteps, ModelSpec model, Fingerprint fingerprint) {
         long nextSample = step * feed().globalBatch();
         return new CheckpointFacts(
@@ -127,7 +130,7 @@ public final class RunData implements AutoCloseable {
                 book.base());
     }
 
-    /** The numbers of consecutive samples, one sample after another. */
+    /** Returns the values of consecutive samples, concatenated. */
     public int[] read(SampleRange samples) throws IOException {
         int length = blocks().blockLength();
         int[] numbers = new int[samples.count() * length];
@@ -137,7 +140,7 @@ public final class RunData implements AutoCloseable {
         return numbers;
     }
 
-    /** What the run's files must know. */
+    /** Returns the settings for writing the run's files. */
     public RunFolder folder(RunId run, Path dir, Recipe recipe, long fence) {
         return book.folder(run, dir, recipe, fence);
     }

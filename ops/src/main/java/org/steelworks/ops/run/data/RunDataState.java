@@ -34,8 +34,8 @@ import org.steelworks.ops.run.files.RunFolder;
 import org.steelworks.ops.run.files.ShardTrust;
 
 /**
- * What is kept of a run's data where it is coordinated, whichever node has the shards open: the list of them, the ledger,
- * and what of them the recipe's digest needs. Any thread.
+ * The coordinator's view of a run's data: the shard list, the data ledger and the digests. The shards themselves may be
+ * open on another node. Thread-safe.
  */
 public final class RunDataState {
     private final RunSpec.Training spec;
@@ -46,9 +46,9 @@ public final class RunDataState {
     private final Digests digests;
 
     /**
-     * What is computed from the run's starting model and tokenizer.
+     * Digests that require reading the run's initial model and tokenizer.
      *
-     * @param tokenizer null where the run has none
+     * @param tokenizer null if the run has none
      * @param base null unless the run trains an adapter
      */
     public record Digests(String recipe, String tokenizer, BaseModel base) {}
@@ -65,10 +65,10 @@ public final class RunDataState {
     }
 
     /**
-     * Which shards a run needs.
+     * Builds the request for the shards that a run needs.
      *
-     * @param dir folder of the run
-     * @param known its record, or null for a new run
+     * @param dir the run folder
+     * @param known the stored data record, or null for a new run
      */
     public static ShardRequest request(RunId run, RunSpec.Training spec, Path dir, DataRecord known)
             throws InvalidShard {
@@ -98,14 +98,14 @@ public final class RunDataState {
         return request;
     }
 
-    /** Each node has its own copy of shards in S3. */
+    /** Replaces S3 cache paths with their S3 names, because each node has its own cache. */
     private static List<DataSpec.ShardSource> named(List<DataSpec.ShardSource> sets) {
         return sets.stream()
                 .map(set -> new DataSpec.ShardSource(S3Cache.ofProcess().name(set.path()), set.weight()))
                 .toList();
     }
 
-    /** Numbers of a sample; those of fine-tuning have marks besides ids. */
+    /** The number of values in a sample. Fine-tuning samples hold markers in addition to token ids. */
     private static int sampleLength(RunSpec.Training spec) {
         return spec.objective() == null
                 ? spec.data().blockLength()
@@ -128,12 +128,12 @@ public final class RunDataState {
     }
 
     /**
-     * Makes the book of a run. Reads the tokenizer and what the recipe begins with: call it on a blocking dispatcher.
+     * Creates the state. Reads the tokenizer and the initial model, so call it on a blocking dispatcher.
      *
-     * @param dir folder of the run; may not exist yet
-     * @param known its record, or null for a new run, which begins with what is listed
-     * @param listing what a node found for the {@link #request}
-     * @throws IOException where the shards do not fit the recipe, naming what and why
+     * @param dir the run folder, which need not exist yet
+     * @param known the stored data record, or null for a new run, which starts with the listed shards
+     * @param listing a node's reply to the {@link #request}
+     * @throws IOException if the shards do not match the recipe
      */
     public static RunDataState of(RunSpec.Training spec, Path dir, DataRecord known, ShardListing listing)
             throws IOException {
@@ -147,7 +147,7 @@ public final class RunDataState {
         return new RunDataState(spec, record, listing, new Digests(recipeDigest, tokenizerDigest, base));
     }
 
-    /** The same with digests that another process has computed. It reads neither the model nor the tokenizer. */
+    /** Creates the state from digests that another process has computed. Reads neither the model nor the tokenizer. */
     public static RunDataState of(
             RunSpec.Training spec, Path dir, DataRecord known, ShardListing listing, Digests digests)
             throws IOException {
@@ -164,27 +164,32 @@ public final class RunDataState {
         return RunDataFile.of(dir, weights(spec), spec.train().globalBatch(), record);
     }
 
-    /** Weights of the sets that the run began with. */
+    /** The initial mixture weights of the shard sets. */
     public static List<Double> weights(RunSpec.Training spec) {
         return spec.data().train().stream().map(DataSpec.ShardSource::weight).toList();
     }
 
-    /** All shards of the run, and where they come in. */
+    /** All shards of the run, and the positions at which they enter the sample order. */
     public RunDataFile record() {
         return record;
     }
 
-    /** The ledger of what has its place. */
+    /** The data ledger, without changes that have no position yet. */
     public DataLedger ledger() {
         return record.ledger();
     }
 
-    /** Samples of each step. */
+    /** Maps each step to its samples. */
     public FeedPlan feed() {
         return feed;
     }
 
-    /** @param node that feeds the run, with the damage that it has found in the past */
+    /**
+     * Returns the setup for tracking shard damage.
+     *
+     * @param node the node that feeds the run
+     * @param repaired the damage that this node found earlier
+     */
     public ShardTrust.Setup shardSetup(String node, List<ShardDamage> repaired) {
         List<ShardEntry> validation =
                 listing.validation() == null ? List.of() : new BlockTable(listing.validation()).shards();
@@ -204,7 +209,7 @@ public final class RunDataState {
         return validationBatches;
     }
 
-    /** Digest of the recipe with the data that the run began with. */
+    /** The digest of the recipe and the run's initial data. */
     public String recipeDigest() {
         return digests.recipe();
     }
@@ -214,20 +219,20 @@ public final class RunDataState {
         return digests.base();
     }
 
-    /** Null where the run has no tokenizer. */
+    /** Null if the run has no tokenizer. */
     public String tokenizerDigest() {
         return digests.tokenizer();
     }
 
-    /** What a user should know of files that were passed over, a sentence each. */
+    /** Messages for the user about skipped files, one sentence each. */
     public List<String> notes() {
         return listing.notes();
     }
 
     /**
-     * What joins the run of shards that a node has opened. Reads the tokenizer.
+     * Validates shards that a node has opened, and returns the addition to record. Reads the tokenizer.
      *
-     * @throws InvalidShard where they cannot join, naming which and why
+     * @throws InvalidShard if a shard cannot be added; the message names the shard and the cause
      */
     public Addition addition(
             ShardRequest.Added added, List<ListedShard> shards, List<PackedWith> packed, ChildTasks tasks)
@@ -237,7 +242,7 @@ public final class RunDataState {
         return AddedShards.addition(spec, record, added, shards, all, tasks);
     }
 
-    /** What the run's files must know. */
+    /** Returns the settings for writing the run's files. */
     public RunFolder folder(RunId run, Path dir, Recipe recipe, long fence) {
         return new RunFolder(
                 run,

@@ -7,16 +7,16 @@ import org.steelworks.core.s3.S3Cache;
 import org.steelworks.core.spec.DataSpec;
 
 /**
- * How a user calls the shard sets of a run: by number, from 0, or by path.
+ * Resolves user-supplied shard set names, which are 0-based indices or paths.
  *
- * @param sets of the recipe, in order
+ * @param sets the recipe's shard sets, in order
  */
 record SetNames(List<DataSpec.ShardSource> sets) {
     SetNames {
         sets = List.copyOf(sets);
     }
 
-    /** The number of the set that is called so, or -1. */
+    /** Returns the index of the named set, or -1. */
     int find(String named) {
         for (int number = 0; number < sets.size(); number++) {
             if (named.equals(Integer.toString(number))
@@ -37,7 +37,7 @@ record SetNames(List<DataSpec.ShardSource> sets) {
         }
     }
 
-    /** All of them, for messages: {@code 0: /a, 1: /b}. */
+    /** Lists all sets for a message: {@code 0: /a, 1: /b}. */
     String listed() {
         List<String> listed = new ArrayList<>();
         for (int number = 0; number < sets.size(); number++) {

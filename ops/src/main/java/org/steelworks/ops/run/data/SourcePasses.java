@@ -6,26 +6,26 @@ import java.util.Locale;
 import org.steelworks.core.s3.S3Cache;
 import org.steelworks.data.finetune.row.InputReport;
 
-/** How often a run reads each source of its training data. */
+/** The number of passes (epochs) that a run makes through each source of its training data. */
 public record SourcePasses(List<Passes> sources) {
-    /** A source is not warned of below this number of passes. */
+    /** The minimum number of passes for a repetition warning. */
     private static final double REPEATED = 2;
 
-    /** Nor below this multiple of the passes through the other sources together. */
+    /** A warning also requires this many times the passes through the other sources combined. */
     private static final double FAR_MORE = 4;
 
     /**
-     * A path of {@code data.train}.
+     * An entry of {@code data.train}.
      *
-     * @param samples blocks, rows, pairs or prompts; 0 where they are not known
+     * @param samples the number of blocks, rows, pairs or prompts, or 0 if unknown
      */
     public record Source(String path, double weight, long samples) {}
 
     /**
      * The passes through a source.
      *
-     * @param samples 0 where they are not known
-     * @param passes 0 where they are not known
+     * @param samples 0 if unknown
+     * @param passes 0 if unknown
      */
     public record Passes(String path, long samples, double passes) {
         public Passes {
@@ -37,7 +37,7 @@ public record SourcePasses(List<Passes> sources) {
         sources = List.copyOf(sources);
     }
 
-    /** For a run that mixes the sources by their weights. */
+    /** Computes the passes of a run that mixes the sources by weight. */
     public static SourcePasses of(long steps, int batch, List<Source> sources) {
         double perWeight = (double) steps
                 * batch

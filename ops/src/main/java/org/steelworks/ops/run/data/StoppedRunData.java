@@ -28,11 +28,11 @@ import org.steelworks.ops.run.files.RunDataFile;
 import org.steelworks.ops.run.files.RunFolder;
 import org.steelworks.ops.run.files.RunRecipes;
 
-/** Changes the data of runs that are not going on; that comes in when they go on. */
+/** Changes the data of a stopped run. The change takes effect when the run resumes. */
 public final class StoppedRunData {
     private StoppedRunData() {}
 
-    /** Changes the data of a job without a run, in a child process, answers, and ends. */
+    /** An actor that changes a stopped job's data in a child process, replies and stops. */
     public static Behavior<Void> changing(DataRequest request) {
         return Behaviors.<Object>setup(context -> {
                     CompletionStage<JobAnswer> changing =
@@ -99,25 +99,25 @@ public final class StoppedRunData {
     }
 
     /**
-     * Adds shards to a run of {@code train} or {@code quickstart} that is not going on.
+     * Adds shards to a stopped run of {@code train} or {@code quickstart}.
      *
-     * @param dir folder of the run
-     * @param paths absolute shard files or folders of them
-     * @param set which shard set they are for: its number from 0, or its absolute path; null where the run has only one
-     * @throws NoSuchFileException where the folder holds no run
-     * @throws IOException naming what cannot be added and why, or who works in the folder
+     * @param dir the run folder
+     * @param paths absolute paths of shard files or folders
+     * @param set the target shard set, as a 0-based index or an absolute path; may be null if the run has only one
+     * @throws NoSuchFileException if the folder holds no run
+     * @throws IOException if a shard cannot be added, or another process uses the folder
      */
     public static Addition add(Path dir, List<Path> paths, String set) throws IOException {
         return add(recipe(dir), dir, paths, set);
     }
 
     /**
-     * Gives the sets of a run of {@code train} or {@code quickstart} that is not going on other weights.
+     * Changes the mixture weights of a stopped run of {@code train} or {@code quickstart}.
      *
-     * @param dir folder of the run
-     * @param weights by number of a set, or its absolute path; one that is not named keeps its weight
-     * @throws NoSuchFileException where the folder holds no run
-     * @throws IOException saying why the run cannot take them, or who works in the folder
+     * @param dir the run folder
+     * @param weights keyed by a set's index or absolute path; omitted sets keep their weights
+     * @throws NoSuchFileException if the folder holds no run
+     * @throws IOException if the weights are invalid for the run, or another process uses the folder
      */
     public static MixtureChange mix(Path dir, Map<String, Double> weights) throws IOException {
         return mix(recipe(dir), dir, weights);
@@ -147,9 +147,9 @@ public final class StoppedRunData {
     }
 
     /**
-     * Refuses runs whose data stay as they are.
+     * Throws if this kind of run does not allow data changes.
      *
-     * @param run what the message calls it
+     * @param run the run's name in the error message
      */
     public static void requireGrowing(RunSpec spec, String run) throws IOException {
         if (!spec.kind().trains()) {

@@ -10,18 +10,18 @@ import org.steelworks.data.shard.format.InvalidShard;
 import org.steelworks.text.tokens.Tokenizer;
 
 /**
- * Whether model, tokenizer and shard sets of a recipe mean the same by a token id. Sets without an index do not say what
- * packed them and are not compared.
+ * Checks that a recipe's model, tokenizer and shard sets agree on the token ids. Sets without an index do not record
+ * their tokenizer and are not checked.
  */
 final class TokenizerFit {
     private TokenizerFit() {}
 
     /**
-     * Compares them.
+     * Runs the check.
      *
-     * @param packed what the indexes of all shards of the run say
-     * @return digest of the recipe's tokenizer, or null where it names none
-     * @throws InvalidShard naming the two that do not fit
+     * @param packed the packing settings from the indexes of all the run's shards
+     * @return the digest of the recipe's tokenizer, or null if it names none
+     * @throws InvalidShard on a mismatch; the message names both sides
      */
     static String check(RunSpec.Training spec, List<PackedWith> packed) throws IOException {
         int vocabulary = spec.model().spec().vocabSize();
@@ -61,7 +61,10 @@ final class TokenizerFit {
         }
     }
 
-    /** Whether the tokenizer that was packed with a set, where this node sees it, has that digest in another form. */
+    /**
+     * Whether the tokenizer stored with a set matches both the set's digest and the given one. False if this node
+     * cannot see that tokenizer.
+     */
     private static boolean liesWith(PackedWith set, String digest) throws IOException {
         Path copy = Path.of(set.folder()).resolve("tokenizer");
         if (!Files.isDirectory(copy)) {

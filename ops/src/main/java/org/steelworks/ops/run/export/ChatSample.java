@@ -57,7 +57,7 @@ record ChatSample(String turns, boolean system, int tools) {
             return ALL.get(letter.charAt(0) - 'A');
         }
 
-        /** @param number of the message, the call in its message, or the tool */
+        /** @param number the index of the message, of the call within its message, or of the tool */
         String marker(int number) {
             return PREFIX + (char) ('A' + ALL.indexOf(this)) + number;
         }

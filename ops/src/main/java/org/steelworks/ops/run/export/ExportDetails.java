@@ -20,11 +20,11 @@ import org.steelworks.ops.run.files.FolderRecipe;
 import org.steelworks.ops.run.files.RunFolder;
 import org.steelworks.ops.run.files.RunLicence;
 
-/** The choices that every export makes in the same way. Blocks on the disk. */
+/** Logic shared by all export formats. Blocks on disk I/O. */
 public final class ExportDetails {
-    /** What transformers saves of every tokenizer. */
+    /** The files that transformers saves for a tokenizer. */
     public static final List<String> TOKENIZER_FILES = List.of("tokenizer.json", "tokenizer_config.json");
-    /** The same for a tokenizer in the older format. */
+    /** The files of a tokenizer in the older format. */
     private static final List<String> OLDER = List.of("vocab.json", "merges.txt", "tokenizer_config.json");
 
     public static final String UNKNOWN_LICENCE =
@@ -33,7 +33,7 @@ public final class ExportDetails {
 
     private ExportDetails() {}
 
-    /** The type of exported weights for a user's word; empty for an unknown word. */
+    /** Parses a dtype name. Returns empty if it is unknown. */
     public static Optional<DType> dtype(String word) {
         return switch (word) {
             case "float32" -> Optional.of(DType.F32);
@@ -52,7 +52,8 @@ public final class ExportDetails {
     }
 
     /**
-     * The licence that an export inherits. If it is unknown, the export states none and {@code notes} is told.
+     * Returns the licence that an export inherits. If it is unknown, the export states none and {@code notes} receives
+     * a warning.
      *
      * @param path the folder that the model was opened from
      */

@@ -31,7 +31,7 @@ import org.steelworks.eval.inference.ModelFolder;
 /**
  * The result of a GGUF export: the file and the Ollama Modelfile beside it.
  *
- * @param notes what the user should know, a sentence each
+ * @param notes messages for the user, one sentence each
  */
 public record GgufFiles(Path file, Path modelfile, long bytes, List<String> notes) {
 
@@ -44,11 +44,11 @@ public record GgufFiles(Path file, Path modelfile, long bytes, List<String> note
     }
 
     /**
-     * Exports a model. All refusals, except that of a weight out of range, come before anything is written. Blocks on the
-     * disk.
+     * Exports a model. All checks, except that for out-of-range weights, run before anything is written. Blocks on disk
+     * I/O.
      *
-     * @param tokenizer its folder, or null if none was found
-     * @param target file to create; its name must be free
+     * @param tokenizer the tokenizer folder, or null if none was found
+     * @param target the file to create, which must not exist
      * @throws FormatException if llama.cpp cannot run the model or its tokenizer
      */
     public static GgufFiles export(

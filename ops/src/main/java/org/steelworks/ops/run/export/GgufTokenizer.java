@@ -126,7 +126,7 @@ record GgufTokenizer(GgufVocabulary vocabulary, Optional<String> ollamaTemplate,
         return own.isEmpty() && chatMl ? TemplateRule.trained(ExamplesSpec.QWEN, null, own) : own;
     }
 
-    /** llama.cpp gives every template a {@code bos_token}, also where the tokenizer names none. */
+    /** llama.cpp gives every template a {@code bos_token}, even if the tokenizer defines none. */
     private static String forLlamaCpp(ChatTemplateText template) {
         boolean unnamed =
                 template.text().contains("bos_token") && !template.tokens().containsKey("bos_token");
@@ -142,7 +142,7 @@ record GgufTokenizer(GgufVocabulary vocabulary, Optional<String> ollamaTemplate,
         }
     }
 
-    /** The most important come first, because GGUF stores only three. */
+    /** Returns the end token ids, most important first, because GGUF stores only three. */
     private static List<Integer> ends(Tokenizer words, Optional<OwnTemplate> chat, ModelSpec spec, ModelUsage usage) {
         Set<Integer> ends = new LinkedHashSet<>();
         Map<String, Integer> special = words.special().byText();

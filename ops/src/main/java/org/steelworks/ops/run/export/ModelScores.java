@@ -27,11 +27,11 @@ import org.steelworks.core.model.ParameterTable;
 import org.steelworks.eval.inference.ModelFolder;
 
 /**
- * Scores of a model's weights, out of the result files that {@code steel eval} wrote; of each task those of the newest file.
- * Which weights a file is about, their digest in it says.
+ * Collects a model's scores from the result files of {@code steel eval}, using the newest file for each task. Files are
+ * matched to the model by the weights digest that they record.
  */
 final class ModelScores {
-    /** Results lie in OUT/MODEL: so deep below a folder beside OUT. */
+    /** Results are in OUT/MODEL, three levels below the folder that contains OUT. */
     private static final int DEPTH = 3;
 
     private static final int MOST_ENTRIES = 50_000;
@@ -40,7 +40,9 @@ final class ModelScores {
 
     private ModelScores() {}
 
-    /** Those in result files in and below the given folders. Reads all weights where there are such files. */
+    /**
+     * Returns the scores found in and below the given folders. Reads all weights if there is a result file to match.
+     */
     static List<ModelCard.Score> of(ModelFolder model, List<Path> folders) throws IOException {
         Set<Path> files = new HashSet<>();
         for (Path folder : folders) {
@@ -64,7 +66,10 @@ final class ModelScores {
         return newest.values().stream().flatMap(List::stream).toList();
     }
 
-    /** As an evaluation names the weights: all of them, or an adapter with its base where the CPU decoder keeps these apart. */
+    /**
+     * The digests under which an evaluation may record this model: that of all weights, or that of an adapter and its
+     * base if the CPU decoder keeps them separate.
+     */
     private static List<String> digests(ModelFolder model) throws IOException {
         List<Digest128> digests =
                 new ArrayList<>(List.of(WeightSource.digest(ParameterTable.of(model.spec()), model.source())));
@@ -74,7 +79,7 @@ final class ModelScores {
         return digests.stream().map(digest -> "weights_digest=" + digest.hex()).toList();
     }
 
-    /** By task; of a task with subjects the whole and its groups. */
+    /** Returns the scores by task. For a task with subjects, includes only the total and the groups. */
     private static Map<String, List<ModelCard.Score>> scores(JsonNode result) {
         Map<String, List<ModelCard.Score>> scores = new LinkedHashMap<>();
         Set<String> subjects = new HashSet<>();
@@ -106,7 +111,7 @@ final class ModelScores {
         try {
             return JSON.readTree(file.toFile());
         } catch (JsonProcessingException e) {
-            // somebody else's file of that name
+            // an unrelated file with a matching name
             return JSON.nullNode();
         }
     }

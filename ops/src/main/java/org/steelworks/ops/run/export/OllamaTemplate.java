@@ -219,7 +219,7 @@ final class OllamaTemplate {
                 bare.user(0).after(),
                 commonPrefix(bare.user(0).after(), prompt(PLAIN).user(2).after()));
         String tag = commonSuffix(new SampleText(generated).call(0).before(), commonSuffix(opening, spokenOpening));
-        // where a message may have only one call, each call becomes a message
+        // if a message may have only one call, each call becomes a message
         String separator = accepted(WITH_TOOLS.with("udrr"))
                 .map(two -> two.call(0).until(two.call(1)))
                 .orElse(callClosing() + opening);

@@ -47,7 +47,7 @@ final class PreTokenizerRule {
                 + ": export without --format gguf, and run the model with steel serve or transformers");
     }
 
-    /** Refuses the options that llama.cpp has for no kind of BPE. */
+    /** Rejects options that llama.cpp does not support for any kind of BPE. */
     static void requirePlainBpe(JsonNode definition, Path folder) {
         new PreTokenizerRule(folder).requirePlainBpe(definition);
     }

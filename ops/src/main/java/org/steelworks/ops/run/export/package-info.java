@@ -1,2 +1,4 @@
-/** What an exported model says besides its weights: origin, scores and prompt. Shared by export and download. */
+/**
+ * The parts of an exported model besides its weights: origin, scores and prompt format. Shared by export and download.
+ */
 package org.steelworks.ops.run.export;

@@ -21,8 +21,9 @@ import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.protocol.WorkerProtocol;
 
 /**
- * Turns what members say of their parts into saves of the run's {@link CheckpointKeeper}: a save begins with its first
- * part and is given up when a generation does not continue it. Owned by the coordinator's thread.
+ * Translates members' reports about their checkpoint parts into commands for the run's {@link CheckpointKeeper}. A save
+ * begins with its first part, and is abandoned if a new generation does not continue it. Confined to the coordinator's
+ * thread.
  */
 final class CheckpointSaves {
     private static final Logger LOG = LoggerFactory.getLogger(CheckpointSaves.class);
@@ -82,7 +83,7 @@ final class CheckpointSaves {
         }
     }
 
-    /** A part that fails ends its save; one that fails before any other part came was never begun. */
+    /** A failed part fails its save. If no other part has arrived yet, the save has to be begun first. */
     private void failed(WorkerProtocol.SaveFailed failed) {
         long applied = Math.min(failed.step(), plan.base().appliedSteps());
         begin(failed.step(), applied, false);

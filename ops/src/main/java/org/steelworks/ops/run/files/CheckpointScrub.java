@@ -9,25 +9,25 @@ import java.util.Set;
 import org.steelworks.checkpoint.catalog.CheckpointCatalog;
 import org.steelworks.checkpoint.store.DirectoryStore;
 
-/** Reads the checkpoints of a run again, one after another, so that damage is known before somebody needs them. Blocks on the disk. */
+/** Re-reads a run's checkpoints in turn, to detect damage before a checkpoint is needed. Blocks on disk I/O. */
 public final class CheckpointScrub {
     private final CheckpointCatalog catalog;
-    /** Steps that were looked at since all of them were. */
+    /** The steps checked in the current round. */
     private final Set<Long> seen = new HashSet<>();
 
     /**
-     * Something is wrong with a checkpoint.
+     * A damaged checkpoint.
      *
-     * @param reason a sentence
+     * @param reason a sentence for the user
      */
     public record Fault(long step, String reason) {}
 
-    /** @param checkpoints their folder */
+    /** @param checkpoints the checkpoint folder */
     public CheckpointScrub(Path checkpoints) throws IOException {
         this.catalog = new CheckpointCatalog(new DirectoryStore(checkpoints));
     }
 
-    /** Reads the newest one that was not read this time round; says what is wrong with it. */
+    /** Checks the newest checkpoint not yet checked in this round, and returns its fault, if any. */
     public Optional<Fault> next() throws IOException {
         List<CheckpointCatalog.Listing> all = catalog.list();
         if (all.stream().allMatch(one -> seen.contains(one.step()))) {
@@ -44,7 +44,7 @@ public final class CheckpointScrub {
 
     private Optional<Fault> look(CheckpointCatalog.Listing one) throws IOException {
         String fault = one.complete() ? CheckpointCatalog.fault(one.checkpoint()) : one.fault();
-        // one that went meanwhile to make room for a newer one is not damaged
+        // a checkpoint that retention deleted during the check is not damaged
         boolean there = catalog.list().stream().anyMatch(listing -> listing.step() == one.step());
         return fault == null || !there
                 ? Optional.empty()

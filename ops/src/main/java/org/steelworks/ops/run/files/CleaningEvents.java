@@ -10,9 +10,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps what is told of a cleaning in its job's {@code events.jsonl}, all but how far it is. There are few, so each is
- * forced to disk. A disk that refuses stops no cleaning: lines wait, bounded, for the next one. Used by one thread, which
- * it blocks.
+ * Appends the events of a preprocessing, evaluation or verification job to its {@code events.jsonl}, except progress
+ * reports. Events are rare, so each is synced to disk. A write error does not stop the job: lines stay in a bounded
+ * queue until the next event. Blocking, and not thread-safe.
  */
 public final class CleaningEvents implements Consumer<RunNews>, Closeable {
     private static final Logger LOG = LoggerFactory.getLogger(CleaningEvents.class);
@@ -30,11 +30,11 @@ public final class CleaningEvents implements Consumer<RunNews>, Closeable {
     }
 
     /**
-     * Takes the folder, waiting for an owner that is about to close.
+     * Locks the folder, waiting briefly for a previous owner to close it.
      *
-     * @param dir of the job; created where it is missing
-     * @param fence fencing number of the scheduler; one that is replaced writes nothing any more
-     * @throws IOException where another keeps the folder, a newer one had it, or the file cannot be used
+     * @param dir the job folder; created if missing
+     * @param fence the scheduler's fencing number; a replaced scheduler can no longer write
+     * @throws IOException if the folder stays locked, a newer scheduler has used it, or the file cannot be opened
      */
     public static CleaningEvents open(Path dir, long fence) throws IOException {
         Files.createDirectories(dir);
@@ -75,7 +75,7 @@ public final class CleaningEvents implements Consumer<RunNews>, Closeable {
         }
     }
 
-    /** Writes what waits and lets the folder go. */
+    /** Writes the queued lines and releases the folder lock. */
     @Override
     public void close() throws IOException {
         try (lock;

@@ -19,17 +19,17 @@ import org.steelworks.core.io.Disk;
 import org.steelworks.core.reward.AnsweredPrompt;
 
 /**
- * The answers that a run's model wrote, a file for each step: {@code completions-STEP.jsonl} has a line for each answer, in the order of
- * the samples, whoever wrote it. A file appears when the step's last prompt is answered. They are for people: a disk that refuses them
- * does not hold up the run. One thread.
+ * Writes the completions that a run's model generates to one {@code completions-STEP.jsonl} per step. Each line is one
+ * completion, in sample order, whichever worker generated it. A file is written when the step's last prompt arrives.
+ * The files are only for inspection, so a write error does not block the run. Not thread-safe.
  */
 final class CompletionFiles {
-    /** Bytes of all steps together; see {@link KeptCompletions}. */
+    /** The maximum total size of the files in bytes. See {@link KeptCompletions}. */
     static final long LIMIT = 512L << 20;
 
     private static final Logger LOG = LoggerFactory.getLogger(CompletionFiles.class);
     private static final Pattern NAME = Pattern.compile("completions-([0-9]{1,18})\\.jsonl");
-    /** Steps whose answers may be on their way at once: nobody is further ahead of anybody. */
+    /** The maximum number of steps with completions in flight. Workers are never further apart than this. */
     private static final int UNDER_WAY = 3;
 
     private final Path dir;
@@ -39,8 +39,8 @@ final class CompletionFiles {
     private boolean refused;
 
     /**
-     * @param dir folder of the run
-     * @param prompts of a step
+     * @param dir the run folder
+     * @param prompts the number of prompts per step
      */
     CompletionFiles(Path dir, int prompts) {
         this(dir, prompts, LIMIT);
@@ -57,7 +57,7 @@ final class CompletionFiles {
         return "completions-" + step + ".jsonl";
     }
 
-    /** Steps that a run has files of, with their bytes. */
+    /** Returns the size in bytes of each step's file. */
     static NavigableMap<Long, Long> steps(Path dir) throws IOException {
         NavigableMap<Long, Long> steps = new TreeMap<>();
         for (Path file : Disk.list(dir)) {
@@ -69,7 +69,7 @@ final class CompletionFiles {
         return steps;
     }
 
-    /** Takes in a prompt with its answers; the same one may come again. */
+    /** Adds a prompt with its completions. Duplicates are allowed. */
     void add(AnsweredPrompt prompt) {
         NavigableMap<Long, AnsweredPrompt> step = waiting.computeIfAbsent(prompt.step(), number -> new TreeMap<>());
         step.put(prompt.sample(), prompt);
@@ -77,7 +77,7 @@ final class CompletionFiles {
             write(prompt.step());
         }
         while (waiting.size() > UNDER_WAY) {
-            // some of its prompts were lost on their way
+            // some of the oldest step's prompts were lost in transit
             write(waiting.firstKey());
         }
     }
@@ -114,9 +114,9 @@ final class CompletionFiles {
     }
 
     /**
-     * Writes what is there of steps whose other prompts do not come any more.
+     * Writes the incomplete steps.
      *
-     * @param done last step that the run has; a later one is answered again
+     * @param done the run's last recorded step; later steps are discarded, because they will be generated again
      */
     void close(long done) {
         List.copyOf(waiting.headMap(done, true).keySet()).forEach(this::write);

@@ -15,15 +15,15 @@ import java.util.NavigableSet;
 import java.util.TreeMap;
 
 /**
- * Answers that a run's model wrote in one step, as its files have them.
+ * The stored completions of one training step.
  *
- * @param step they are of; 0 where the run has none
- * @param counts answers by verdict
- * @param shown some of those that were asked for, in order
+ * @param step the step, or 0 if the run has no completions
+ * @param counts the number of completions by verdict
+ * @param shown the first completions that match the filter, in order
  */
 public record Completions(long step, Map<String, Integer> counts, List<Answer> shown) {
 
-    /** One answer. */
+    /** One completion. */
     public record Answer(
             long sample, String prompt, String text, String verdict, double reward, double advantage, int tokens) {}
 
@@ -32,15 +32,15 @@ public record Completions(long step, Map<String, Integer> counts, List<Answer> s
         shown = List.copyOf(shown);
     }
 
-    /** Answers of a run that wrote none. */
+    /** The result for a run without completions. */
     public static final Completions NONE = new Completions(0, Map.of(), List.of());
 
     /**
-     * Reads a step; blocks on the disk.
+     * Reads one step's completions. Blocks on disk I/O.
      *
-     * @param wanted step; the newest one before it that has a file, or the newest of all for 0
-     * @param verdict of the answers to show, or empty for all
-     * @param most answers to show
+     * @param wanted selects the newest stored step at or before this one; 0 selects the newest of all
+     * @param verdict the verdict to filter by, or empty for all
+     * @param most the maximum number of completions to return
      */
     public static Completions read(Path dir, long wanted, String verdict, int most) throws IOException {
         NavigableSet<Long> steps = CompletionFiles.steps(dir).navigableKeySet();

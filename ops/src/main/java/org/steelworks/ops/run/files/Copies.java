@@ -1,8 +1,8 @@
 package org.steelworks.ops.run.files;
 
-/** Other control nodes that keep copies of a run's files, as far as whoever writes these waits for them. Any thread. */
+/** Lets the writer of a run's files wait until other control nodes have replicated them. Thread-safe. */
 public interface Copies {
-    /** Where nobody keeps any. */
+    /** No replication. */
     Copies NONE = new Copies() {
         @Override
         public long changed() {
@@ -15,13 +15,13 @@ public interface Copies {
         }
     };
 
-    /** The files have changed: gives a number to what they are now. */
+    /** Signals that the files have changed, and returns a version number for their current state. */
     long changed();
 
     /**
-     * Whether those that keep up have the files as they were then; nobody waits for the others.
+     * Whether all in-sync replicas have that version. Lagging replicas are ignored.
      *
-     * @param all with checkpoints and whatever else lies in folders within the run's
+     * @param all whether to include checkpoints and the other subfolders of the run
      */
     boolean have(long change, boolean all);
 }

@@ -5,7 +5,10 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 
-/** What waits until other control nodes have the files of a run as they were then. Owned by the thread of these files. */
+/**
+ * Defers actions until other control nodes have replicated the run's files. Confined to the thread that writes the
+ * files.
+ */
 final class CopyGate {
     private record Waiting(long change, boolean all, Runnable then) {}
 
@@ -16,13 +19,13 @@ final class CopyGate {
         this.copies = copies;
     }
 
-    /** Runs it once the files as they are now are copied, at once where nobody copies them. */
+    /** Runs the action once the files' current state is replicated, or immediately if there are no replicas. */
     void copied(boolean all, Runnable then) {
         waiting.add(new Waiting(copies.changed(), all, then));
         look();
     }
 
-    /** Runs what has waited long enough, in order. */
+    /** Runs, in order, the actions whose version has been replicated. */
     void look() {
         List<Waiting> due = new ArrayList<>();
         waiting.removeIf(each -> copies.have(each.change(), each.all()) && due.add(each));

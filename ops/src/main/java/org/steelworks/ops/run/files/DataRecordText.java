@@ -19,11 +19,11 @@ import org.steelworks.data.growth.ListedShard;
 import org.steelworks.data.growth.MixtureChange;
 import org.steelworks.data.shard.format.InvalidShard;
 
-/** The text of {@code data.json} in a run's folder. */
+/** Serializes and parses {@code data.json} in a run folder. */
 final class DataRecordText {
     private static final String FORMAT = "steel-data";
     private static final int VERSION = 1;
-    /** Only an entry that changes the mixture has it. */
+    /** The key that marks an entry as a mixture change. */
     private static final String WEIGHTS = "weights";
 
     private static final JsonMapper JSON = JsonMapper.builder()
@@ -69,10 +69,10 @@ final class DataRecordText {
     }
 
     /**
-     * Reads it.
+     * Parses the text.
      *
-     * @param file for messages
-     * @throws InvalidShard where the text is none, naming the place
+     * @param file the path for error messages
+     * @throws InvalidShard if the text is malformed; the message says where
      */
     static DataRecord read(String text, Path file) throws InvalidShard {
         JsonNode root;

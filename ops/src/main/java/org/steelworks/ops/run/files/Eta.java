@@ -1,8 +1,8 @@
 package org.steelworks.ops.run.files;
 
 /**
- * Time left of a row of equal steps, from a mean of their durations: a plain one over the first ten, then an exponentially
- * weighted one, so that neither a slow start nor a pause spoils the estimate for long.
+ * Estimates the remaining time from the mean step duration. The mean is arithmetic for the first ten steps and
+ * exponentially weighted afterwards, so that a slow start or a pause does not distort the estimate for long.
  */
 public final class Eta {
     private static final double WEIGHT = 0.1;
@@ -11,7 +11,7 @@ public final class Eta {
     private double meanSeconds;
     private long steps;
 
-    /** A step has taken so long. */
+    /** Records a step's duration. */
     public void took(double seconds) {
         steps++;
         meanSeconds += Math.max(WEIGHT, 1.0 / steps) * (seconds - meanSeconds);
@@ -22,7 +22,9 @@ public final class Eta {
         return steps == 0 ? Double.NaN : meanSeconds * more;
     }
 
-    /** Such as {@code 1:05}, or {@code 41 d 21 h} from two days on; {@code -:--} where nothing is known. */
+    /**
+     * Formats a duration as {@code 1:05}, as {@code 41 d 21 h} from two days on, or as {@code -:--} if it is unknown.
+     */
     public static String text(double seconds) {
         if (Double.isNaN(seconds)) {
             return "-:--";

@@ -15,12 +15,12 @@ import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.core.reason.Reason;
 
 /**
- * {@code events.jsonl} of a job: what happened, a line each. Lines wait, bounded, for a disk that refuses them. Owned by one
- * thread.
+ * A job's {@code events.jsonl}, with one event per line. Lines stay in a bounded queue while writes fail. Not
+ * thread-safe.
  */
 final class EventFile implements Closeable {
     static final String FILE = "events.jsonl";
-    /** Events that may wait; then the oldest is given up. */
+    /** The queue's capacity. When it is full, the oldest event is dropped. */
     static final int MAX_WAITING = 10_000;
 
     private static final Logger LOG = LoggerFactory.getLogger(EventFile.class);
@@ -32,7 +32,7 @@ final class EventFile implements Closeable {
         this.file = file;
     }
 
-    /** Opens or creates it; as {@link JsonLinesFile#open}. */
+    /** Opens or creates the file. See {@link JsonLinesFile#open}. */
     static EventFile open(Path dir) throws IOException {
         return new EventFile(JsonLinesFile.open(new DirectoryStore(dir), "", FILE));
     }
@@ -43,11 +43,11 @@ final class EventFile implements Closeable {
     }
 
     /**
-     * A line with the keys that every event has.
+     * Builds a line with the keys that every event has.
      *
-     * @param generation null where it concerns none
-     * @param worker worker or data node concerned, or empty
-     * @param step step concerned, or -1
+     * @param generation the affected generation, or null
+     * @param worker the affected worker or data node, or empty
+     * @param step the affected step, or -1
      */
     static ObjectNode line(Instant time, String type, Long generation, String worker, long step, Reason reason) {
         ObjectNode line = JsonNodeFactory.instance.objectNode();
@@ -67,18 +67,18 @@ final class EventFile implements Closeable {
         waiting.add(line);
     }
 
-    /** Lines that are not in the file yet. */
+    /** The number of queued lines. */
     int waiting() {
         return waiting.size();
     }
 
-    /** Writes the oldest that waits; it goes on waiting where the disk refuses. */
+    /** Writes the oldest queued line. It stays queued if the write fails. */
     void writeNext() throws IOException {
         file.append(waiting.element());
         waiting.remove();
     }
 
-    /** Forces what is written to the disk; as {@link JsonLinesFile#sync}. */
+    /** Forces the written lines to disk. See {@link JsonLinesFile#sync}. */
     void sync() throws IOException {
         file.sync();
     }

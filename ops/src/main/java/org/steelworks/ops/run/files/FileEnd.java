@@ -9,14 +9,14 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
 
-/** Reads the end of a file of lines that may be written meanwhile. */
+/** Reads the tail of a text file that may be growing concurrently. */
 public final class FileEnd {
     private FileEnd() {}
 
     /**
-     * Its last lines; the first and the last of them may be torn. None where there is no file.
+     * Returns the last lines, of which the first and the last may be incomplete. Empty if the file does not exist.
      *
-     * @param most bytes to read
+     * @param most the maximum number of bytes to read
      */
     public static List<String> lines(Path file, int most) throws IOException {
         if (!Files.isRegularFile(file)) {

@@ -13,7 +13,7 @@ final class FirstRead {
 
     private FirstRead() {}
 
-    /** A step up to which no step after {@code after} reads the shard. */
+    /** Returns a step s such that no step in ({@code after}, s] reads the shard. */
     static long stepBefore(String sha256, long after, DataLedger ledger, DataSpec.Order kind, long seed, int batch) {
         if (kind == DataSpec.Order.ORIGINAL) {
             // that order holds an epoch in memory, which a control node cannot spare

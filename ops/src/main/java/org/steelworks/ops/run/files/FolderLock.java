@@ -16,17 +16,19 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Sole right to write into a run's folder: a file that is locked while it is used and holds the newest fencing number,
- * so that a coordinator that was replaced while it was cut off writes nothing any more. While a process has the lock it opens the
- * file nowhere else: the system gives all of a process's locks on a file up as soon as it closes any of its descriptors.
+ * An exclusive write lock on a run folder. The lock file also stores the newest fencing number, so that a coordinator
+ * that was replaced during a partition can no longer write.
+ *
+ * <p>A process that holds the lock must not open the file elsewhere: POSIX releases all of a process's locks on a file
+ * when the process closes any descriptor of it.
  */
 public final class FolderLock implements Closeable {
-    /** The file, in the run's folder. */
+    /** The lock file's name in the run folder. */
     public static final String FILE = "run.lock";
 
     private static final long TRY_AGAIN_NS = TimeUnit.MILLISECONDS.toNanos(50);
     private static final int FENCE_BYTES = 64;
-    /** Files that this process has locked or tries to. */
+    /** The files that this process has locked or is trying to lock. */
     private static final Set<Path> OURS = ConcurrentHashMap.newKeySet();
 
     private final FileChannel channel;
@@ -42,9 +44,9 @@ public final class FolderLock implements Closeable {
     }
 
     /**
-     * Takes the folder, waiting for an owner that is about to close.
+     * Acquires the lock and stores the fencing number. Waits up to {@code waitNs} for a previous owner to close.
      *
-     * @throws IOException where another owner keeps it, or a newer one had it
+     * @throws IOException if the folder stays locked, or has a newer fencing number
      */
     static FolderLock take(Path dir, long fence, long waitNs) throws IOException {
         String refusal =
@@ -63,15 +65,15 @@ public final class FolderLock implements Closeable {
     }
 
     /**
-     * Takes the folder of a run that is not running, for one change by whoever no scheduler sent: the fencing number stays.
+     * Locks a stopped run's folder for a change outside the scheduler. Leaves the fencing number unchanged.
      *
-     * @throws IOException where a coordinator works in it
+     * @throws IOException if a coordinator is using the folder
      */
     public static FolderLock borrow(Path dir) throws IOException {
         return borrow(dir, 0);
     }
 
-    /** The same, waiting so long for an owner that has it for a moment. */
+    /** Like {@link #borrow(Path)}, but waits up to {@code waitNs} for the lock. */
     public static FolderLock borrow(Path dir, long waitNs) throws IOException {
         String refusal =
                 dir + " has a run that is active or starting: use its cluster (steel data add ID, steel data mix"
@@ -79,12 +81,12 @@ public final class FolderLock implements Closeable {
         return open(dir, Long.MAX_VALUE, waitNs, refusal);
     }
 
-    /** Folders that this process has taken, or is about to. */
+    /** The folders that this process has locked or is trying to lock. */
     public static List<Path> held() {
         return OURS.stream().map(Path::getParent).toList();
     }
 
-    /** Whether a live process, this one included, has the folder. Needs no right to write. */
+    /** Whether any live process, including this one, holds the lock. Needs no write permission. */
     public static boolean isTaken(Path dir) throws IOException {
         Path file = dir.toRealPath().resolve(FILE);
         if (!Files.exists(file)) {
@@ -132,7 +134,10 @@ public final class FolderLock implements Closeable {
         LockSupport.parkNanos(TRY_AGAIN_NS);
     }
 
-    /** Fails where a newer scheduler's coordinator took the folder: on file systems whose locks do not reach it. */
+    /**
+     * Throws if a newer scheduler's coordinator has taken over. This can happen on file systems whose locks do not span
+     * machines.
+     */
     void check() throws IOException {
         ByteBuffer bytes = ByteBuffer.allocate(FENCE_BYTES);
         int read = channel.read(bytes, 0);

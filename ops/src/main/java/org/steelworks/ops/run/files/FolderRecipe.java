@@ -20,7 +20,7 @@ import org.steelworks.core.recipe.RecipeReader;
 import org.steelworks.core.recipe.TemplateDefault;
 import org.steelworks.core.recipe.WeightDefault;
 
-/** Which recipe the files in a run's folder are of. Only reads; blocks on the disk. */
+/** Reads, compares and replaces the recipe recorded in a run folder. Blocks on disk I/O. */
 public final class FolderRecipe {
     private static final Pattern DIGEST = Pattern.compile("# recipe digest (\\S+).*");
 
@@ -33,9 +33,9 @@ public final class FolderRecipe {
     }
 
     /**
-     * Refuses a folder that holds steps or checkpoints of another recipe than the run's.
+     * Checks that the folder holds no steps or checkpoints of a different recipe.
      *
-     * @throws IOException that says why and what to do
+     * @throws IOException if it does; the message gives the differences and a remedy
      */
     public static void requireSame(RunFolder folder, RecipeReader recipes) throws IOException {
         String recorded = recorded(folder.dir());
@@ -60,16 +60,16 @@ public final class FolderRecipe {
     }
 
     /**
-     * The same from the settings alone, before anything of the run is opened.
+     * Compares only the settings with the recorded recipe, so the run's data need not be opened.
      *
-     * @param resolved text of the run's resolved recipe
-     * @return why the run may not work in the folder and what to do, or null
+     * @param resolved the text of the run's resolved recipe
+     * @return an error message with a remedy, or null if the run may use the folder
      */
     public static String refusal(Path dir, String resolved, RecipeReader recipes) throws IOException {
         return refusal(dir, recorded(dir), resolved, recipes);
     }
 
-    /** The same where the run's newest chapter may have other threads than its recorded recipe. */
+    /** Compares the settings, using the newest chapter's thread count instead of the recorded recipe's. */
     public static String refusal(Path dir, RunThreads present, String resolved, RecipeReader recipes)
             throws IOException {
         String recorded = recorded(dir);
@@ -87,7 +87,9 @@ public final class FolderRecipe {
         return FolderRule.refusal(found, null, differences(dir, recorded, resolved, recipes));
     }
 
-    /** The recipe for the run in a folder, if there is one: without {@code data.template} or weights, it takes the run's. */
+    /**
+     * Fills in an omitted {@code data.template} or omitted mixture weights from the run in the folder, if there is one.
+     */
     public static Recipe resuming(Recipe recipe, Path dir, RecipeReader recipes) throws IOException {
         String recorded = TemplateDefault.applies(recipe) || WeightDefault.applies(recipe) ? recorded(dir) : "";
         if (recorded.isEmpty()) {
@@ -107,13 +109,13 @@ public final class FolderRecipe {
         return digestIn(recorded(dir));
     }
 
-    /** The text of a folder's recipe; empty where it has none. */
+    /** The text of a folder's recipe, or empty if it has none. */
     public static String recorded(Path dir) throws IOException {
         Path file = dir.resolve(RunFolder.RECIPE);
         return Files.isRegularFile(file) ? Files.readString(file) : "";
     }
 
-    /** How many there are. Incomplete ones alone do not bind a folder to a recipe. */
+    /** Counts the checkpoints. Incomplete checkpoints alone do not bind a folder to a recipe. */
     private static int checkpoints(Path dir, long steps) throws IOException {
         return Files.isDirectory(dir) && (steps > 0 || newest(dir).isPresent())
                 ? new CheckpointCatalog(new DirectoryStore(dir))
@@ -129,10 +131,10 @@ public final class FolderRecipe {
     }
 
     /**
-     * Replaces the recipe that is recorded in a folder by one of the same digest, at once and durably.
+     * Atomically and durably replaces a folder's recipe with one that has the same digest.
      *
-     * @param resolved its text
-     * @throws IOException when the folder has none, or the disk refuses
+     * @param resolved the new recipe's text
+     * @throws IOException if the folder has no recipe, or the write fails
      */
     public static void replace(Path dir, String resolved) throws IOException {
         String head = recorded(dir).lines().findFirst().orElse("");
@@ -144,12 +146,12 @@ public final class FolderRecipe {
         new AtomicPublish(new DirectoryStore(dir)).file("", RunFolder.RECIPE, text);
     }
 
-    /** Steps in a folder's step ledger; 0 where there is none. */
+    /** The number of steps in a folder's step ledger, or 0 if it has none. */
     public static long steps(Path dir) throws IOException {
         return Files.isDirectory(dir) ? StepLedgerReader.lastStep(new DirectoryStore(dir), "") : 0;
     }
 
-    /** What the recorded recipe's first line says, or null. */
+    /** The digest in the recorded recipe's first line, or null. */
     private static String digestIn(String recorded) {
         Matcher first = DIGEST.matcher(recorded.lines().findFirst().orElse(""));
         return first.matches() ? first.group(1) : null;

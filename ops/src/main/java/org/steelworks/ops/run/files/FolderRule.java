@@ -3,18 +3,18 @@ package org.steelworks.ops.run.files;
 import java.util.List;
 
 /**
- * Whether a run may work in a folder. The steps and checkpoints of a folder are of one recipe: going on with another one
- * would compute its first step again and find that it does not repeat the ledger.
+ * Decides whether a run may use a folder. All steps and checkpoints in a folder must come from one recipe. With a
+ * different recipe, the first recomputed step would not match the ledger.
  */
 final class FolderRule {
     /**
-     * What a folder says of itself.
+     * The existing contents of a folder.
      *
-     * @param folder of the run
-     * @param checkpointFolder of its checkpoints
-     * @param steps in its ledger
-     * @param checkpoints published ones
-     * @param digest of the recipe that they are of, or null where the folder does not say
+     * @param folder the run folder
+     * @param checkpointFolder its checkpoint folder
+     * @param steps the number of steps in its ledger
+     * @param checkpoints the number of published checkpoints
+     * @param digest their recipe digest, or null if it is not recorded
      */
     record Found(String folder, String checkpointFolder, long steps, int checkpoints, String digest) {}
 
@@ -23,10 +23,10 @@ final class FolderRule {
     private FolderRule() {}
 
     /**
-     * Decides; the answer is null where the run may work there, or else why not and what to do.
+     * Returns null if the run may use the folder, otherwise an error message with a remedy.
      *
-     * @param digest of the run's recipe, or null where only the settings are looked at
-     * @param differences between the settings of both recipes as far as they are known, a sentence each
+     * @param digest the run's recipe digest, or null to compare only the settings
+     * @param differences the known differences between the two recipes' settings, one sentence each
      */
     static String refusal(Found found, String digest, List<String> differences) {
         if (found.steps() == 0 && found.checkpoints() == 0) {

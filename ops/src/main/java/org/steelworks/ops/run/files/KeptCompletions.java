@@ -7,16 +7,20 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * Which steps' answers a run lets go of, so that all of them together stay below a limit: it keeps the newest and, of the others, the
- * first and every n-th after it, with the smallest n of 2, 4, 8, … that suffices.
+ * Chooses which steps' completion files to delete to stay within a size limit. Keeps the newest steps, step 1 and every
+ * n-th step after it, for the smallest sufficient n among 2, 4, 8, …
  */
 final class KeptCompletions {
-    /** Newest steps that are kept in any case. */
+    /** The number of newest steps that are always kept. */
     static final int NEWEST = 10;
 
     private KeptCompletions() {}
 
-    /** @param bytes of each step's answers */
+    /**
+     * Returns the steps to delete.
+     *
+     * @param bytes the file size of each step
+     */
     static Set<Long> dropped(NavigableMap<Long, Long> bytes, long limit) {
         NavigableMap<Long, Long> kept = new TreeMap<>(bytes);
         Set<Long> newest =

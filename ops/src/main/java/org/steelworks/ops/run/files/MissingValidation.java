@@ -32,7 +32,7 @@ final class MissingValidation {
         return 0;
     }
 
-    /** Whether the last line waits for its result. */
+    /** Whether the last line still lacks its result. */
     static boolean isIn(Path metrics) throws IOException {
         try (RandomAccessFile file = new RandomAccessFile(metrics.toFile(), "r")) {
             if (file.length() < END.length()) {
@@ -45,7 +45,7 @@ final class MissingValidation {
         }
     }
 
-    /** Writes the result durably, if the last line waits for one. */
+    /** Writes the result durably, if the last line lacks one. */
     static void fill(Path metrics, double result) throws IOException {
         if (!isIn(metrics)) {
             return;

@@ -9,8 +9,9 @@ import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
 
 /**
- * A {@link Reason} in event files and in the API: {@code reason} is the English text, and {@code reason_code}, {@code reason_arguments}
- * and {@code reason_details} stand beside it. An argument is a string or an object with {@code code}, {@code arguments} and {@code details}.
+ * The JSON form of a {@link Reason} in event files and the API. {@code reason} is the English text, with the sibling
+ * fields {@code reason_code}, {@code reason_arguments} and {@code reason_details}. An argument is a string or an object
+ * with {@code code}, {@code arguments} and {@code details}.
  */
 public final class ReasonJson {
     private static final String PREFIX = "reason_";

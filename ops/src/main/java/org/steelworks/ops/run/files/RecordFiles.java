@@ -25,17 +25,17 @@ import org.steelworks.core.run.RunProgress;
 import org.steelworks.core.run.machine.RunNotice;
 
 /**
- * Ledger, metrics and events of a run on disk. Owned by one thread. A disk that refuses (such as a full one) loses
- * nothing: what could not be written stays queued, bounded, and is tried again with the next group.
+ * Writes a run's ledger, metrics and events. After a write error, such as a full disk, records stay in a bounded queue
+ * and are retried with the next group commit. Not thread-safe.
  */
 final class RecordFiles implements Closeable {
     static final String METRICS = "metrics.jsonl";
-    /** Steps that may wait for a disk that refuses them. */
+    /** The maximum number of steps queued while writes fail. */
     static final int MAX_WAITING = 10_000;
 
     private static final Logger LOG = LoggerFactory.getLogger(RecordFiles.class);
 
-    /** A step with what the metrics say of it besides. */
+    /** A queued step, with the additional values for its metrics line. */
     record Waiting(StableStep step, int workers, long generation, double peakFlops) {
         Decision decision() {
             return step.decision();
@@ -61,7 +61,7 @@ final class RecordFiles implements Closeable {
     private RunProgress newest;
     private long reached;
     private long reachedDurable;
-    /** Last step of the metrics that the chapter supersedes, until a line has said so; else 0. */
+    /** The last metrics step that the current chapter supersedes, until a metrics line has recorded it; otherwise 0. */
     private long supersededTo;
 
     private String differs;
@@ -95,7 +95,7 @@ final class RecordFiles implements Closeable {
         return files;
     }
 
-    /** The chapter that the run is in; the files do not know the fingerprint of the first. */
+    /** The current chapter. The ledger stores no fingerprint for the first chapter. */
     Chapter chapter() {
         return ledger.chapter();
     }
@@ -105,10 +105,11 @@ final class RecordFiles implements Closeable {
     }
 
     /**
-     * Begins the next chapter, durably: what is recorded beyond its opening step is superseded. What waits for the disk is
-     * of the old one and is dropped.
+     * Durably begins the next chapter, which supersedes the steps recorded after its opening step. Queued steps belong
+     * to the old chapter and are dropped.
      *
-     * @throws IOException where the disk refused: the files must be opened again, and then are in the old chapter or in the new
+     * @throws IOException if the write failed; the files must be reopened, and are then in either the old or the new
+     *     chapter
      */
     void begin(Chapter chapter) throws IOException {
         flush();
@@ -120,7 +121,10 @@ final class RecordFiles implements Closeable {
         stepBackTo(chapter.step());
     }
 
-    /** The ledger alone says which chapter it is; the metrics learn it with their next line. */
+    /**
+     * Moves the metrics to the ledger's chapter. The ledger is authoritative, and the metrics record the change in
+     * their next line.
+     */
     private void followChapter() {
         Chapter chapter = ledger.chapter();
         if (metrics.chapter() < chapter.number()) {
@@ -150,7 +154,7 @@ final class RecordFiles implements Closeable {
         }
     }
 
-    /** Fails where a newer coordinator owns the folder. */
+    /** Throws if a newer coordinator owns the folder. */
     void requireOwner() throws IOException {
         lock.check();
     }
@@ -160,28 +164,30 @@ final class RecordFiles implements Closeable {
         return ledger.lastStep();
     }
 
-    /** Last step of the present history that is on disk; behind {@link #recorded} while the run replays. */
+    /** The last durable step of the current execution. It is lower than {@link #recorded} during a replay. */
     long reached() {
         return unforced == 0 ? reached : Math.min(reached, reachedDurable);
     }
 
-    /** The run goes on from {@code step}, replaying what the ledger has beyond it. */
+    /** Rewinds to {@code step}. Later steps in the ledger will be replayed. */
     void stepBackTo(long step) {
         reached = step;
         reachedDurable = step;
     }
 
-    /** Why the run must not go on, or null: a step does not repeat the ledger. */
+    /**
+     * Describes a replayed step that does not match the ledger, or returns null. The run must stop after a mismatch.
+     */
     String differs() {
         return differs;
     }
 
-    /** Why steps and events wait in memory, or empty: the disk takes them. */
+    /** The write error that keeps steps and events queued, or an empty reason if writes succeed. */
     Reason waitingBecause() {
         return refusal;
     }
 
-    /** Writes a step, or keeps it for later where the disk refuses. */
+    /** Writes a step, or queues it if the write fails. */
     void add(Waiting step) throws IOException {
         if (waiting.size() >= MAX_WAITING) {
             throw new IOException(
@@ -196,16 +202,16 @@ final class RecordFiles implements Closeable {
         write();
     }
 
-    /** Whether a group is due. */
+    /** Whether a group commit is due. */
     FlushSchedule.Decision due(FlushSchedule schedule) {
         int count = unforced + waiting.size() + events.waiting();
         return schedule.decide(count, count == 0 ? 0 : nanoTime.getAsLong() - oldestNs);
     }
 
     /**
-     * Writes what waits and forces everything to disk.
+     * Writes the queued records and syncs all files.
      *
-     * @throws IOException where forcing failed: the files must be opened again
+     * @throws IOException if the sync failed; the files must then be reopened
      */
     void flush() throws IOException {
         write();
@@ -267,7 +273,7 @@ final class RecordFiles implements Closeable {
                 step.generation());
     }
 
-    /** What a stage that waits for {@code step} is told, or null while it has to wait. */
+    /** The outcome for a caller that waits for {@code step}, or null if the step is not durable yet. */
     RunPorts.Outcome outcome(long step) {
         if (differs != null) {
             return new RunPorts.Differs(differs);

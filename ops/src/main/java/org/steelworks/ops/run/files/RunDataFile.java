@@ -20,12 +20,12 @@ import org.steelworks.data.growth.MixtureChange;
 import org.steelworks.data.shard.format.InvalidShard;
 
 /**
- * {@code data.json} in a run's folder: the shards the run began with and what was changed since. What an answered call
- * wrote survives a crash. Whoever writes owns the folder ({@link FolderLock}): a run's files on their thread, or
- * {@link #addToStopped} and {@link #mixStopped}. {@link #ledger} and {@link #record} are for any thread.
+ * A run's {@code data.json}: its initial shards and all later data changes. A change is durable when the call returns.
+ *
+ * <p>A writer must hold the {@link FolderLock}. The writers are the thread of {@link RunFiles}, {@link #addToStopped}
+ * and {@link #mixStopped}. Any thread may call {@link #ledger} and {@link #record}.
  */
 public final class RunDataFile {
-    /** Name of the file. */
     public static final String FILE = "data.json";
 
     private final Path dir;
@@ -42,18 +42,18 @@ public final class RunDataFile {
         this.ledger = record.ledger(weights, globalBatch);
     }
 
-    /** The record in a run's folder, or null where the run has none yet. */
+    /** Reads the record in a run folder, or returns null if the run has none yet. */
     public static DataRecord read(Path dir) throws IOException {
         Path file = dir.resolve(FILE);
         return Files.isRegularFile(file) ? DataRecordText.read(Files.readString(file), file) : null;
     }
 
     /**
-     * The file of a run whose record is known; nothing is written yet.
+     * Wraps a record without writing anything.
      *
-     * @param weights of its recipe's sets
-     * @param globalBatch samples of a step
-     * @throws InvalidShard where the record is against the rules of the ledger
+     * @param weights the recipe's mixture weights
+     * @param globalBatch the number of samples per step
+     * @throws InvalidShard if the record does not form a valid data ledger
      */
     public static RunDataFile of(Path dir, List<Double> weights, int globalBatch, DataRecord record)
             throws InvalidShard {
@@ -69,25 +69,25 @@ public final class RunDataFile {
         return record;
     }
 
-    /** The ledger of what has its place. */
+    /** The data ledger, without changes that have no position yet. */
     public DataLedger ledger() {
         return ledger;
     }
 
-    /** The ledger that the run began with. */
+    /** The run's initial data ledger. */
     public DataLedger firstLedger() {
         return record.firstLedger(weights);
     }
 
-    /** Why shards cannot join, or null. */
+    /** Returns why the shards cannot be added, or null if they can. */
     public String refusal(Addition addition) {
         return record.refusal(addition, weights, globalBatch);
     }
 
     /**
-     * Writes the record of a new run; of an old one, makes sure that it is what was opened.
+     * Writes the record of a new run. For an existing run, checks that the file is unchanged since it was read.
      *
-     * @throws IOException where the data were changed in between, or the disk refuses
+     * @throws IOException if the data changed in the meantime, or the write fails
      */
     void begin() throws IOException {
         DataRecord present = read(dir);
@@ -99,7 +99,7 @@ public final class RunDataFile {
         }
     }
 
-    /** Keeps an addition, which waits for its place from now on. */
+    /** Stores an addition, which is pending until it is assigned a position. */
     void add(Addition addition) throws IOException {
         String refusal = refusal(addition);
         if (refusal != null) {
@@ -109,10 +109,10 @@ public final class RunDataFile {
     }
 
     /**
-     * Keeps other weights of the sets, which wait for their place from now on.
+     * Stores new mixture weights, which are pending until they are assigned a position.
      *
-     * @param named by number of a set; one that is not among them keeps its newest weight
-     * @throws InvalidMixture where the run cannot take them
+     * @param named the weights by set index; omitted sets keep their latest weights
+     * @throws InvalidMixture if the weights are invalid for the run
      */
     MixtureChange mix(Map<Integer, Double> named) throws IOException {
         try {
@@ -135,11 +135,11 @@ public final class RunDataFile {
     }
 
     /**
-     * Gives what waits its place.
+     * Assigns a position to the pending changes.
      *
-     * @param place at the earliest, behind steps that are in no ledger yet
-     * @param recorded last step of the run's ledger
-     * @return what that does to the data ledger
+     * @param place the earliest position, which may follow steps that are not in the ledger yet
+     * @param recorded the last step in the step ledger
+     * @return a description of the changes to the data ledger
      */
     DataEffect place(DataPlace place, long recorded) throws IOException {
         if (!record.waits()) {
@@ -165,10 +165,10 @@ public final class RunDataFile {
     }
 
     /**
-     * Adds shards to a run that is not running; they come in when it goes on.
+     * Adds shards to a stopped run. They take effect when it resumes.
      *
-     * @throws InvalidShard where they cannot join; the message names them
-     * @throws IOException where a run works in the folder, or the disk refuses
+     * @throws InvalidShard if a shard cannot be added; the message names it
+     * @throws IOException if a run is using the folder, or the write fails
      */
     public void addToStopped(Addition addition) throws IOException {
         try (FolderLock lock = FolderLock.borrow(dir)) {
@@ -178,10 +178,10 @@ public final class RunDataFile {
     }
 
     /**
-     * Gives the sets of a run that is not running other weights, as {@link #mix}; they count when it goes on.
+     * Changes a stopped run's mixture weights, like {@link #mix}. They take effect when it resumes.
      *
-     * @throws InvalidMixture where the run cannot take them
-     * @throws IOException where a run works in the folder, or the disk refuses
+     * @throws InvalidMixture if the weights are invalid for the run
+     * @throws IOException if a run is using the folder, or the write fails
      */
     public MixtureChange mixStopped(Map<Integer, Double> named) throws IOException {
         try (FolderLock lock = FolderLock.borrow(dir)) {

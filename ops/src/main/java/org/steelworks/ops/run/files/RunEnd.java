@@ -12,13 +12,13 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 
-/** Looks whether a run still trains, for whoever only has its folder. Reads the ends of its files. */
+/** Determines from a run's folder alone whether the run is still training. Reads only the tails of its files. */
 public final class RunEnd {
     private static final int END_BYTES = 1 << 16;
 
     private RunEnd() {}
 
-    /** Why a run makes no more steps, a clause; empty while it trains, or is about to. */
+    /** Returns a clause on why the run has ended, or empty if it is training or about to. */
     public static Optional<String> why(Path run, Instant now) throws IOException {
         Instant heard = Instant.EPOCH;
         for (String file : List.of(RunFolder.RECIPE, EventFile.FILE, RecordFiles.METRICS)) {
@@ -29,7 +29,7 @@ public final class RunEnd {
         }
         JsonNode last = lastEvent(run.resolve(EventFile.FILE));
         Duration silence = Duration.between(heard, now);
-        // asked only after a long silence, because the question holds the lock for a moment
+        // checked only after long inactivity, because the check briefly holds the lock
         boolean alive = silence.compareTo(RunEndRule.SILENCE) >= 0 && FolderLock.isTaken(run);
         return RunEndRule.why(last.path("type").asText(), ReasonJson.read(last), alive ? Duration.ZERO : silence);
     }
@@ -43,7 +43,7 @@ public final class RunEnd {
                     return event;
                 }
             } catch (JsonProcessingException torn) {
-                // the line before it is whole
+                // a partially written line; the previous one is complete
             }
         }
         return JSON.createObjectNode();

@@ -5,19 +5,19 @@ import java.util.Optional;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
 
-/** Whether a run has ended, by the files in its folder. */
+/** Decides from the files in its folder whether a run has ended. */
 final class RunEndRule {
-    /** Time that a run without a coordinator has to be resumed. */
+    /** A run without a coordinator counts as ended after this long. */
     static final Duration SILENCE = Duration.ofMinutes(10);
 
     private RunEndRule() {}
 
     /**
-     * Why no more steps are to be expected; empty while they are.
+     * Returns why the run has ended, or empty if more steps are expected.
      *
-     * @param type of its last event, or empty
-     * @param reason of that event
-     * @param silence since its last sign of life: a step, an event, or a coordinator that holds its folder
+     * @param type the type of its last event, or empty
+     * @param reason that event's reason
+     * @param silence the time since its last step or event, or zero if a coordinator holds its folder
      */
     static Optional<String> why(String type, Reason reason, Duration silence) {
         boolean suspended = reason.is(ReasonCode.SUSPENDED);

@@ -54,17 +54,17 @@ import org.steelworks.data.growth.Addition;
 import org.steelworks.data.growth.MixtureChange;
 
 /**
- * The files of one run in its folder: {@code ledger.jsonl}, {@code metrics.jsonl}, {@code events.jsonl}, {@code
- * recipe.resolved.yaml}, {@code data.json} and the checkpoints. All blocking work is done by one thread of its own, in order; ledger and
- * metrics are forced to disk in groups. Used by one coordinator; a new coordinator makes new files.
+ * Manages the files in a run folder: {@code ledger.jsonl}, {@code metrics.jsonl}, {@code events.jsonl},
+ * {@code recipe.resolved.yaml}, {@code data.json} and the checkpoints. A dedicated I/O thread does all blocking work in
+ * order, and syncs the ledger and metrics in group commits. Each coordinator has its own instance.
  *
- * <p>The seconds of a step in the metrics are those of the member that told of it, see {@link StableStep}.
+ * <p>A step's duration in the metrics is measured by the member that reported it. See {@link StableStep}.
  */
 public final class RunFiles implements RunPorts {
     private static final Logger LOG = LoggerFactory.getLogger(RunFiles.class);
-    /** Time for a coordinator of this machine to close the folder. */
+    /** How long to wait for a previous coordinator on this machine to release the folder. */
     public static final Duration LOCK_WAIT = Duration.ofSeconds(15);
-    /** The same for one of another machine, whose locks a file server keeps for up to 90 s after its death. */
+    /** The wait for a coordinator on another machine. A file server keeps a dead client's locks for up to 90 s. */
     public static final Duration LOCK_WAIT_SHARED = Duration.ofMinutes(2);
 
     private static final long GROUP_CHECK_MS = 50;
@@ -92,7 +92,7 @@ public final class RunFiles implements RunPorts {
     /** The chapter whose steps are only replayed, or null. */
     private Chapter replayed;
 
-    // owned by the thread
+    // confined to the I/O thread
     private final List<Waiter> waiters = new ArrayList<>();
     private final List<Gate> gates = new ArrayList<>();
     private final CheckpointVerdicts verdicts = new CheckpointVerdicts();
@@ -100,10 +100,10 @@ public final class RunFiles implements RunPorts {
     private final ShardTrust shards;
     private boolean runFailed;
     private RecordFiles files;
-    /** What was told before the files were open. */
+    /** Events received before the files were open. */
     private final List<RunNotice> early = new ArrayList<>();
 
-    /** The steps that chapters began after. A replay of a chapter needs that checkpoint. Any thread. */
+    /** The opening steps of the chapters, whose checkpoints a replay needs. Any thread may read this. */
     private volatile List<Long> chapterStarts = List.of();
 
     private Throwable broken;
@@ -113,12 +113,13 @@ public final class RunFiles implements RunPorts {
     private double peakFlops = Double.NaN;
 
     /**
-     * Nothing is opened yet.
+     * Creates the instance without opening any file.
      *
-     * @param nanoTime monotonic time, nanoseconds
-     * @param watcher hears the run's news on the files' thread; must return at once
-     * @param lockWait how long the folder may still be another coordinator's
-     * @param copies what others have of the files: a step counts as recorded, a checkpoint as published, once they have it
+     * @param nanoTime a monotonic clock in nanoseconds
+     * @param watcher receives the run's events on the I/O thread, and must not block
+     * @param lockWait how long to wait for another coordinator to release the folder
+     * @param copies the replication state; a step counts as recorded, and a checkpoint as published, only once it is
+     *     replicated
      */
     public RunFiles(
             RunFolder folder,
@@ -160,8 +161,8 @@ public final class RunFiles implements RunPorts {
     // ---- opening
 
     /**
-     * Before {@link #open}: the coordinator only computes steps of an earlier chapter again. To it, the run ends at the newest
-     * checkpoint. So it reports every later step, and each is compared with the ledger.
+     * Switches to replaying an earlier chapter. Call it before {@link #open}. The coordinator then sees a history that
+     * ends at the newest checkpoint, so it reports every later step, and each is compared with the ledger.
      */
     public void onlyReplay(Chapter chapter) {
         replayed = chapter;
@@ -211,7 +212,7 @@ public final class RunFiles implements RunPorts {
         });
     }
 
-    /** Where the ledger names no fingerprint, that of the checkpoints counts. */
+    /** Returns the current chapter, with the newest checkpoint's fingerprint if the ledger records none. */
     private Chapter chapter(CheckpointFacts newest) {
         Chapter recorded = files.chapter();
         return recorded.fingerprint() == null && newest != null
@@ -220,8 +221,8 @@ public final class RunFiles implements RunPorts {
     }
 
     /**
-     * The newest checkpoint of this recipe, or null. Reads the newest ones in full: a damaged one must not count as the last
-     * step's.
+     * Returns the newest valid checkpoint of this recipe, or null. Reads candidates in full, so that a damaged one is
+     * not counted.
      */
     private CheckpointFacts newestValid() throws IOException {
         return catalog.newest(checkpoint ->
@@ -230,7 +231,10 @@ public final class RunFiles implements RunPorts {
                 .orElse(null);
     }
 
-    /** A list of additions that was lost or altered would give the steps to come other samples than those to be. */
+    /**
+     * Checks a checkpoint against {@code data.json}. A lost or altered list of additions would give later steps the
+     * wrong samples.
+     */
     private void requireSameData(CheckpointFacts facts) throws IOException {
         String listed = folder.data().ledger().usedBefore(facts.nextSample()).toCanonicalJson();
         if (!facts.dataLedger().equals(listed)) {
@@ -308,9 +312,9 @@ public final class RunFiles implements RunPorts {
     }
 
     /**
-     * Keeps shards that were added to the run; they wait until the coordinator, which is to be told, gives them their place.
+     * Stores added shards as a pending change. The caller must notify the coordinator, which assigns their position.
      *
-     * @return fails where they cannot join, or the disk refuses; the run goes on without them then
+     * @return a stage that fails if the shards are rejected or the write fails; the run then continues without them
      */
     public CompletionStage<Done> addData(Addition addition) {
         return opened.thenCompose(done -> submitCopied(() -> {
@@ -321,10 +325,10 @@ public final class RunFiles implements RunPorts {
     }
 
     /**
-     * Keeps other weights of the run's sets; they wait like shards that were added.
+     * Stores new mixture weights as a pending change, like {@link #addData}.
      *
-     * @param named by number of a set; one that is not among them keeps its newest weight
-     * @return fails where the run cannot take them, or the disk refuses; the run goes on without them then
+     * @param named the weights by set index; omitted sets keep their latest weights
+     * @return a stage that fails if the weights are rejected or the write fails; the run then keeps its weights
      */
     public CompletionStage<MixtureChange> mixData(Map<Integer, Double> named) {
         return opened.thenCompose(done -> submitCopied(() -> {
@@ -337,12 +341,12 @@ public final class RunFiles implements RunPorts {
         return opened.isDone();
     }
 
-    /** Work on what is known about the run's shards. */
+    /** An operation on the run's shard integrity state. */
     public interface ShardWork<T> {
         T on(ShardTrust shards) throws IOException;
     }
 
-    /** Does the work on the files' thread, once they are open. */
+    /** Runs the operation on the I/O thread, once the files are open. */
     public <T> CompletionStage<T> withShards(ShardWork<T> work) {
         return opened.thenCompose(done -> submit(() -> work.on(shards)));
     }
@@ -485,7 +489,10 @@ public final class RunFiles implements RunPorts {
         });
     }
 
-    /** Whoever waits for steps that are on the disk hears of them before the next chapter; nobody waits for the others. */
+    /**
+     * Flushes and notifies the waiters for durable steps before the next chapter begins. Waits for other steps are
+     * abandoned.
+     */
     private void endChapter() throws IOException {
         files.requireOwner();
         setDoubtedAside();
@@ -532,7 +539,7 @@ public final class RunFiles implements RunPorts {
         }
     }
 
-    // ---- the end
+    // ---- closing
 
     /** Starts other work once the folder is locked. Closing waits for its end, so that it may add events until then. */
     public void whileOpen(Runnable start, Supplier<CompletionStage<Void>> finish) {
@@ -575,13 +582,15 @@ public final class RunFiles implements RunPorts {
         }
     }
 
-    // ---- the thread
+    // ---- the I/O thread
 
     private interface Work {
         void run() throws IOException;
     }
 
-    /** Has the thread do something; what fails there fails all that wait and whatever comes later. False once closed. */
+    /**
+     * Runs work on the I/O thread. A failure there fails all current and later waiters. Returns false after closing.
+     */
     private boolean run(Work work) {
         try {
             thread.execute(() -> guarded(work));
@@ -612,7 +621,10 @@ public final class RunFiles implements RunPorts {
         gates.clear();
     }
 
-    /** What must not be lost with this machine. */
+    /**
+     * Runs work on the I/O thread, and completes once its changes are replicated, so that they survive the loss of this
+     * machine.
+     */
     private <T> CompletionStage<T> submitCopied(Callable<T> work) {
         return submit(work).thenCompose(result -> {
             CompletableFuture<T> copied = new CompletableFuture<>();

@@ -14,20 +14,19 @@ import org.steelworks.core.spec.RunSpec;
 import org.steelworks.data.plan.FeedPlan;
 
 /**
- * What the files of a run must know.
+ * The paths and settings needed to write a run's files.
  *
- * @param dir folder of the run
- * @param checkpoints folder of its checkpoints
- * @param resolvedRecipe text of {@code recipe.resolved.yaml}
- * @param recipeDigest of the recipe
- * @param tokenizerDigest of the tokenizer's files, or null where the run has none
- * @param data its shards and what is added to them
- * @param feed samples of each step
- * @param sequenceLength tokens a sequence feeds to the model
- * @param retention which checkpoints it keeps
- * @param fence fencing number of the scheduler that started the run
- * @param objective what it makes of its samples; null for plain text
- * @param base the frozen model of a run that trains an adapter; else null
+ * @param dir the run folder
+ * @param checkpoints its checkpoint folder
+ * @param resolvedRecipe the text of {@code recipe.resolved.yaml}
+ * @param tokenizerDigest the digest of the tokenizer's files, or null if the run has none
+ * @param data the initial shards and later changes
+ * @param feed maps each step to its samples
+ * @param sequenceLength the number of input tokens per sequence
+ * @param retention which checkpoints to keep
+ * @param fence the fencing number of the scheduler that started the run
+ * @param objective the fine-tuning objective, or null for pretraining
+ * @param base the frozen base model if the run trains an adapter, otherwise null
  */
 public record RunFolder(
         RunId run,
@@ -45,15 +44,14 @@ public record RunFolder(
         ObjectiveSpec objective,
         BaseModel base) {
     /**
-     * Which checkpoints a run keeps.
+     * The checkpoint retention policy.
      *
-     * @param newest how many of the newest ones
-     * @param every those at multiples of this step stay; 0 for none
-     * @param forkStep the checkpoint that a fork starts from stays; 0 for other runs
+     * @param newest the number of newest checkpoints to keep
+     * @param every checkpoints at multiples of this step are permanent; 0 for none
+     * @param forkStep the step of a fork's first checkpoint, which is permanent; 0 for other runs
      */
     public record Retention(int newest, long every, long forkStep) {
 
-        /** That of a recipe. */
         public static Retention of(RunSpec.Training spec) {
             return new Retention(
                     spec.checkpoint().keep(),
@@ -66,10 +64,10 @@ public record RunFolder(
         }
     }
 
-    /** Name of the file with the recipe as it was resolved. */
+    /** The file name of the resolved recipe. */
     public static final String RECIPE = "recipe.resolved.yaml";
 
-    /** From a checkpoint to its run: the checkpoint, the folder of checkpoints, the run. */
+    /** The number of folders to try when searching upwards: a checkpoint, its parent and the run. */
     private static final int LEVELS = 3;
 
     /** Where a run in the folder {@code dir} keeps its checkpoints. */
@@ -77,7 +75,10 @@ public record RunFolder(
         return spec.dir() == null ? dir.resolve(CheckpointLocation.FOLDER) : Path.of(spec.dir());
     }
 
-    /** The folder of the run that a path names: the run's own, that of its checkpoints, or one of them; else the path. */
+    /**
+     * Returns the run folder, given a run, its checkpoint folder or one checkpoint. Returns any other path in absolute
+     * form.
+     */
     public static Path of(Path path) {
         Path named = path.toAbsolutePath().normalize();
         return Stream.iterate(named, Objects::nonNull, Path::getParent)

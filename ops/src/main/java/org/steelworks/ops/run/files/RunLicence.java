@@ -45,7 +45,7 @@ public final class RunLicence {
         return new RunLicence(spec, confined).ofModel(model);
     }
 
-    /** The licence of a run, as far as its own folder tells. */
+    /** Returns a run's licence, reading only the run's own folder. */
     public static Optional<ModelLicence> insideRun(Path run, ModelSpec spec) throws IOException {
         return new RunLicence(spec, true).ofRun(run);
     }

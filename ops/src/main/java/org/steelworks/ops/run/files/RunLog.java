@@ -20,9 +20,11 @@ import org.steelworks.core.run.RunProgress;
 import org.steelworks.core.run.machine.RunNotice;
 
 /**
- * The log of a run for people, {@code run.log}: every notice as it comes, and the newest step at most once a second. Lines
- * only ever grow at the end, so a reader goes on at its byte offset. Used by the thread of the run's files. A disk that
- * refuses stops nothing: lines wait, bounded, for the next one; what is given up is counted in the log itself.
+ * Writes the human-readable {@code run.log}: every event, and the newest step at most once a second. The file is
+ * append-only, so readers can continue from a byte offset.
+ *
+ * <p>A write error does not stop the run: lines stay in a bounded queue until the next event, and the log notes how
+ * many were dropped. Confined to the thread that writes the run's files.
  */
 public final class RunLog implements Consumer<RunNews> {
     /** Its name in the run's folder. */
@@ -41,7 +43,7 @@ public final class RunLog implements Consumer<RunNews> {
     private boolean checked;
     private boolean refused;
 
-    /** @param folder the run's, which must exist when the first news come */
+    /** @param folder the run folder, which must exist when the first event arrives */
     public RunLog(Path folder, Clock clock) {
         this.file = folder.resolve(FILE);
         this.clock = clock;
@@ -56,7 +58,7 @@ public final class RunLog implements Consumer<RunNews> {
             line(told(told));
         } else if (news instanceof RunNews.Stepped stepped) {
             held = stepped.progress();
-            // a clock that was put back must not silence the run until it has caught up
+            // abs, so that setting the clock back does not suspend step logging
             if (Math.abs(clock.millis() - steppedMs) >= STEP_MS) {
                 writeHeld();
             }
@@ -64,7 +66,7 @@ public final class RunLog implements Consumer<RunNews> {
         write();
     }
 
-    /** Writes a step that was held back, so that the last one before an event or the end is there. */
+    /** Writes the step that rate limiting held back, so that the last step before an event is always logged. */
     private void writeHeld() {
         if (held != null) {
             steppedMs = clock.millis();
@@ -158,7 +160,7 @@ public final class RunLog implements Consumer<RunNews> {
         }
     }
 
-    /** A machine that died amid a line left its beginning. */
+    /** Terminates a partial last line left by a crash. */
     private void endTornLine(FileChannel channel) throws IOException {
         if (checked) {
             return;

@@ -6,7 +6,7 @@ import org.steelworks.core.reason.Reason;
 import org.steelworks.core.run.RunProgress;
 import org.steelworks.core.run.machine.RunNotice;
 
-/** What whoever watches a run hears of it. */
+/** An event delivered to the observers of a run. */
 public sealed interface RunNews {
     RunId run();
 
@@ -17,14 +17,14 @@ public sealed interface RunNews {
     record Stepped(RunId run, RunProgress progress) implements RunNews {}
 
     /**
-     * Something worth telling of a cleaning.
+     * An event of a job that does not train, such as preprocessing or evaluation.
      *
-     * @param type what happened, a word with underscores
-     * @param node data node concerned, or empty
-     * @param cause why
+     * @param type the event type, in snake case
+     * @param node the affected node, or empty
+     * @param cause the event's description
      */
     record Told(RunId run, Instant time, String type, String node, Reason cause) implements RunNews {
-        /** How far it is; only the log has these. */
+        /** The type of progress reports, which are logged but not stored as events. */
         public static final String PROGRESS = "progress";
     }
 }

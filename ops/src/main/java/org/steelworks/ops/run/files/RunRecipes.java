@@ -21,16 +21,16 @@ import org.steelworks.ops.remote.s3.S3Copies;
 import org.steelworks.ops.remote.s3.S3Input;
 import org.steelworks.ops.remote.s3.S3Progress;
 
-/** Recipes whose model configurations lie on this machine, next to them or where they say. */
+/** Creates recipe readers that load model configurations from this machine. */
 public final class RunRecipes {
     private RunRecipes() {}
 
-    /** A reader of them. It blocks on the disk and on S3, and finds hub models only in the cache. */
+    /** Returns a reader. It blocks on disk and S3, and finds hub models only in the cache. */
     public static RecipeReader reader() {
         return reader(activity -> {});
     }
 
-    /** @param activity is told which model is read next */
+    /** @param activity receives a description of each model or tokenizer before it is read */
     public static RecipeReader reader(Consumer<String> activity) {
         Function<Path, ModelSpec> configs = path -> {
             activity.accept("reading the model " + path);
@@ -69,7 +69,7 @@ public final class RunRecipes {
             }
             return ModelConfigReader.read(file);
         } catch (FormatException e) {
-            // a model that cannot be used is a problem of the recipe's key
+            // an unusable model is reported as an error of its recipe key
             throw new IllegalArgumentException(e.getMessage(), e);
         } catch (IOException e) {
             throw new UncheckedIOException(file + " cannot be read: " + e.getMessage(), e);

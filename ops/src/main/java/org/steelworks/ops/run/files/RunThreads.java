@@ -10,15 +10,15 @@ import org.steelworks.core.recipe.RecipeReader;
 import org.steelworks.gpu.kernel.DeviceFacts;
 
 /**
- * Threads of the kernels of a run in a folder.
+ * The number of compute threads per worker of a stored run.
  *
- * @param recorded as its recipe has them, which stays as the run began
- * @param present as its newest chapter has them
+ * @param recorded the count in the recipe, which keeps its initial value
+ * @param present the count in the newest chapter
  */
 public record RunThreads(int recorded, int present) {
     private static final String KEY = FixedRecipeKeys.THREADS.substring(FixedRecipeKeys.THREADS.indexOf('.') + 1);
 
-    /** Those of a folder's run, or null where it has none. Only reads; blocks on the disk. */
+    /** Reads the counts from a run folder, or returns null if it has no steps. Blocks on disk I/O. */
     public static RunThreads of(Path dir, RecipeReader recipes) throws IOException {
         String recipe = FolderRecipe.recorded(dir);
         if (recipe.isEmpty() || FolderRecipe.steps(dir) == 0) {

@@ -11,11 +11,11 @@ import org.steelworks.core.recipe.KeptInputs;
 import org.steelworks.core.recipe.RecipeException;
 
 /**
- * The tokenizer of a run. Its files are copied into the run's folder when the run begins, so that they go where the folder
- * goes; of a run without a copy the recipe says where they were. Blocks on the disk.
+ * Copies a run's tokenizer into the run folder at the start, so that it moves with the folder. For a run without a
+ * copy, the recipe gives the tokenizer's path. Blocks on disk I/O.
  */
 public final class RunTokenizer {
-    /** Its folder in that of the run. */
+    /** The name of the copy's folder within the run folder. */
     public static final String FOLDER = KeptInputs.TOKENIZER;
 
     private static final List<String> FILES = List.of(
@@ -29,7 +29,7 @@ public final class RunTokenizer {
 
     private RunTokenizer() {}
 
-    /** Copies the tokenizer that the recipe names, unless the run has none or its copy. */
+    /** Copies the recipe's tokenizer, unless the run has no tokenizer or already has a copy. */
     static void keep(RunFolder run) throws IOException {
         Path dir = run.dir();
         if (run.tokenizerDigest() == null) {
@@ -80,9 +80,9 @@ public final class RunTokenizer {
     }
 
     /**
-     * Folders that may hold the tokenizer of a run, the likeliest first; they exist.
+     * Returns the existing folders that may hold a run's tokenizer, most likely first.
      *
-     * @param dir the run's folder
+     * @param dir the run folder
      */
     public static List<Path> places(Path dir) throws IOException {
         String recipe = FolderRecipe.recorded(dir);
@@ -92,7 +92,7 @@ public final class RunTokenizer {
                 .toList();
     }
 
-    /** A recipe that this build cannot read names none. */
+    /** Returns the recipe's tokenizer path, or null if this build cannot read the recipe. */
     private static String named(String recipe, Path dir) {
         try {
             return RunRecipes.reader().tokenizer(recipe, RunFolder.RECIPE, dir);

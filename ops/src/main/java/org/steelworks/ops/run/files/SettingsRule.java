@@ -5,7 +5,7 @@ import java.util.Optional;
 import org.steelworks.core.spec.RunKind;
 import org.steelworks.core.spec.TrainSpec;
 
-/** Finds training settings that are valid but can hardly be meant. None of them stops a run. */
+/** Warns of training settings that are valid but probably unintended. No warning stops a run. */
 public final class SettingsRule {
     /** Published recipes for full fine-tuning use 5e-6 to 1e-4 for SFT and 5e-7 to 5e-6 for DPO. */
     private static final Rates SFT = new Rates("1e-5 to 1e-4", 2e-4, 5e-3);
@@ -26,26 +26,26 @@ public final class SettingsRule {
      * One finding.
      *
      * @param key the recipe key to change
-     * @param what is the matter, and why
-     * @param hint what to do
+     * @param what the problem and its consequence
+     * @param hint the remedy
      */
     public record Warning(String key, String what, String hint) {}
 
     /**
-     * Where a run computes.
+     * The CPUs available to a run.
      *
-     * @param workers that the run may take
-     * @param threads of each worker
-     * @param cores of all machines that have these workers
+     * @param workers the maximum number of workers
+     * @param threads the threads per worker
+     * @param cores the total cores of the workers' machines
      */
     public record Cpus(int workers, int threads, int cores) {}
 
     private SettingsRule() {}
 
     /**
-     * A warm-up that the run never finishes.
+     * Warns if the warm-up is longer than the run.
      *
-     * @param steps of the run at most
+     * @param steps the run's maximum number of steps
      */
     public static Optional<Warning> warmup(TrainSpec train, long steps) {
         long warmup = train.schedule().warmupSteps();
@@ -62,12 +62,12 @@ public final class SettingsRule {
                 format("Set it to %d, or another small part of the run", steps / 10));
     }
 
-    /** A learning rate that is likely to destroy what the starting model has learnt. */
+    /** Warns of a learning rate that is likely to cause catastrophic forgetting. */
     public static Optional<Warning> rate(RunKind kind, double lr, long parameters) {
         return rate(kind, lr, parameters, false);
     }
 
-    /** @param parameters of the model without its adapter */
+    /** @param parameters the model's parameter count, without its adapter */
     public static Optional<Warning> rate(RunKind kind, double lr, long parameters, boolean lora) {
         if (kind != RunKind.SFT && kind != RunKind.DPO) {
             return Optional.empty();
@@ -86,7 +86,7 @@ public final class SettingsRule {
                 isToy ? format("Lower it; a model this small takes up to %.0e", rates.toyMax()) : "Lower it");
     }
 
-    /** More than half of the cores without work. A step has work for one worker per leaf. */
+    /** Warns if more than half of the cores stay idle. A step can use at most one worker per leaf. */
     public static Optional<Warning> idleCores(TrainSpec train, Cpus cpus) {
         long workers = Math.min(cpus.workers(), train.leaves());
         long busy = workers * cpus.threads();

@@ -25,8 +25,9 @@ import org.steelworks.data.growth.DataRecord;
 import org.steelworks.data.shard.ShardDamage;
 
 /**
- * Which of a run's steps are known to come from intact shards. It chooses the shard that the background check reads next, protects a
- * checkpoint to fall back on, and says how far the run must roll back after damage. Owned by the thread of {@link RunFiles}.
+ * Tracks which of a run's steps are known to come from intact shards. It chooses the next shard for the background
+ * check, protects a fallback checkpoint, and determines how far the run must roll back after damage. Confined to the
+ * thread of {@link RunFiles}.
  */
 public final class ShardTrust {
     public static final String FILE = "shard-checks.json";
@@ -38,11 +39,11 @@ public final class ShardTrust {
     private static final long FALLBACK_EVERY_MS = 600_000;
 
     /**
-     * What the run's folder does not say.
+     * The settings that {@link RunFolder} does not provide.
      *
      * @param validation the shards of {@code data.validation}
-     * @param node that feeds the run at its start
-     * @param repaired damage that this node has found in the run's shards at any time
+     * @param node the node that feeds the run at its start
+     * @param repaired all damage that this node has ever found in the run's shards
      */
     public record Setup(
             DataSpec.Order order,
@@ -53,11 +54,11 @@ public final class ShardTrust {
             List<ShardDamage> repaired) {}
 
     /**
-     * A check to make.
+     * A scheduled check of one shard.
      *
-     * @param after the last step that was recorded before it
-     * @param nodes those that have fed the run since the shard's last good check
-     * @param chapters how many chapters had begun since the files were opened
+     * @param after the last step recorded before the check
+     * @param nodes the nodes that have fed the run since the shard's last successful check
+     * @param chapters the number of chapters begun since the files were opened
      */
     public record Turn(int index, String sha256, long after, Set<String> nodes, int chapters) {}
 
@@ -131,7 +132,7 @@ public final class ShardTrust {
         return new Turn(index, shards.get(index).sha256(), reached, nodes, chapters);
     }
 
-    /** The shard was intact. Returns whether that ends a pass over all shards. */
+    /** Records that the shard is intact. Returns whether this completes a pass over all shards. */
     public boolean passed(Turn turn) {
         if (turn.chapters() == chapters && !inDoubt) {
             checks.checkedAfter.set(turn.index(), Math.max(turn.after(), checks.checkedAfter.get(turn.index())));
@@ -166,7 +167,7 @@ public final class ShardTrust {
         return Files.exists(dir.resolve(FILE)) ? ShardChecks.read(dir.resolve(FILE)) : new ShardChecks();
     }
 
-    /** Whether retention must keep the checkpoint of a step. Any thread. */
+    /** Whether retention must keep the checkpoint of a step. Thread-safe. */
     boolean protects(long step) {
         return inDoubt || (reached < setup.steps() && fallbacks.contains(step));
     }
@@ -185,9 +186,9 @@ public final class ShardTrust {
     // ---- damage
 
     /**
-     * Another node feeds the run.
+     * Records that the feed has moved to another node.
      *
-     * @return why the run must stop, if it may have read damage when this node fed it before; otherwise empty
+     * @return the reason to stop, if the run may have read damaged data from that node earlier; otherwise empty
      */
     public Reason moved(String to, List<ShardDamage> repaired) throws IOException {
         checks.feeds.put(node, reached);
@@ -228,7 +229,7 @@ public final class ShardTrust {
             return false;
         }
         long after = checks.checkedAfter.get(index);
-        // a data change that has no place yet may still change the order
+        // a pending data change may still alter the sample order
         long trusted = listed.waits()
                 ? after
                 : FirstRead.stepBefore(
@@ -262,7 +263,10 @@ public final class ShardTrust {
         save();
     }
 
-    /** The doubt ends only with a journalled generation. Until then, a successor could take the workers' state for good. */
+    /**
+     * Completes a rollback once a generation is journalled. Before that, a new coordinator could wrongly trust the
+     * workers' state.
+     */
     void generation() throws IOException {
         if (rolledBack) {
             rolledBack = false;

@@ -58,7 +58,10 @@ public final class StartCopy {
         Disk.sync(run);
     }
 
-    /** Replaces the weight files of a run's start by links to equal files of its neighbours. */
+    /**
+     * Replaces the weight files in a run's {@code start} folder with hard links to identical files of neighbouring
+     * runs.
+     */
     public static void share(Path run) throws IOException {
         List<Path> neighbours = neighbours(run);
         Path link = run.resolve(KeptInputs.START + ".tmp");
@@ -70,7 +73,9 @@ public final class StartCopy {
         }
     }
 
-    /** Stores the model configuration that the recipe digest covers. That in {@code start} may name other end tokens. */
+    /**
+     * Stores the model configuration that the recipe digest covers. The one in {@code start} may list other end tokens.
+     */
     public static void keepConfig(ModelSpec model, Path run) throws IOException {
         byte[] json = ModelConfigReader.write(model.base()).toPrettyString().getBytes(StandardCharsets.UTF_8);
         new AtomicPublish(new DirectoryStore(run)).file("", KeptInputs.CONFIG, json);
@@ -89,7 +94,10 @@ public final class StartCopy {
         }
     }
 
-    /** The starts of the runs beside this one. Pipelines and {@code steel finetune} have their runs one level deeper. */
+    /**
+     * The {@code start} folders of neighbouring runs. Pipelines and {@code steel finetune} keep their runs one level
+     * deeper.
+     */
     private static List<Path> neighbours(Path dir) {
         Path run = dir.toAbsolutePath().normalize();
         Path parent = run.getParent();

@@ -21,15 +21,15 @@ import org.steelworks.text.tokens.ChatTemplateText;
 import org.steelworks.text.tokens.InvalidTokenizer;
 
 /**
- * The model that a fine-tuning run begins with. Blocks on the disk.
+ * The tokenizer and chat settings of a fine-tuning run's initial model. Blocks on disk I/O.
  *
- * @param tokenizer the folder that the recipe names, or else the one that lies with the model
- * @param template the chat template that the model is used with
- * @param generation its generation settings; null where it was pretrained here and has none
+ * @param tokenizer the recipe's tokenizer folder, or else the one stored with the model
+ * @param template the model's chat template
+ * @param generation its generation settings; null if Steelworks pretrained it and it has none
  */
 public record StartingModel(
         ModelSource model, Path tokenizer, Optional<ChatTemplateText> template, ObjectNode generation) {
-    /** Reads what lies with the weights. */
+    /** Reads the files stored with the model's weights. */
     public static StartingModel of(ModelSource model) throws IOException {
         Path named = model.tokenizer() == null ? null : Path.of(model.tokenizer());
         Path init = StepName.folderOf(Path.of(model.init()));
@@ -59,9 +59,9 @@ public record StartingModel(
     }
 
     /**
-     * The value of {@code data.template} for a recipe that does not give it.
+     * The default of {@code data.template}.
      *
-     * @param model without {@code init} where an earlier stage will pretrain it
+     * @param model has no {@code init} if an earlier pipeline stage will pretrain it
      */
     static String defaultTemplate(ModelSource model) {
         try {

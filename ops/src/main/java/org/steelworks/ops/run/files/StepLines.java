@@ -13,7 +13,7 @@ import org.steelworks.core.spec.RunKind;
 import org.steelworks.gpu.objective.StepFigures;
 import org.steelworks.ops.run.curves.StepMetricsJson;
 
-/** The lines of a run's files: a decision as ledger record and metrics, a notice as event. */
+/** Formats the lines of a run's files: ledger records and metrics from decisions, and events from notices. */
 final class StepLines {
     private final RunFolder folder;
     private final double stepFlops;
@@ -28,13 +28,18 @@ final class StepLines {
     }
 
     /**
-     * A line of {@code metrics.jsonl}; what is not finite or not known is null. A validation loss is there only where the
-     * weights after the step, or before the first one, were validated, and {@code data_wait}, seconds, where the step had to
-     * wait for blocks. {@code mfu} is the arithmetic of the step
-     * by {@link FlopCount} over its wall time, as a share of what the members' devices can do at most. Lines of any chapter but
-     * the first end with {@code chapter}, the first of them with the steps before it that it {@code supersedes}.
+     * Builds a line of {@code metrics.jsonl}.
      *
-     * @param supersededTo last step among the lines before this one that the chapter supersedes, 0 where they have none
+     * <ul>
+     *   <li>Unknown and non-finite values are null.
+     *   <li>A validation result appears only if the weights after the step, or before the first step, were validated.
+     *   <li>{@code data_wait}, in seconds, appears only if the step waited for data.
+     *   <li>{@code mfu} is the step's {@link FlopCount} divided by its wall time and the devices' peak FLOP/s.
+     *   <li>After the first chapter, lines include {@code chapter}. A chapter's first line lists the earlier steps that
+     *       it {@code supersedes}.
+     * </ul>
+     *
+     * @param supersededTo the last step among the earlier lines that the chapter supersedes, or 0 for none
      */
     ObjectNode metrics(RecordFiles.Waiting step, Chapter chapter, long supersededTo) {
         Decision decision = step.decision();

@@ -7,11 +7,11 @@ import org.steelworks.data.plan.FeedPlan;
 import org.steelworks.data.plan.SampleRange;
 import org.steelworks.gpu.objective.StepFigures;
 
-/** What the ledger says of a decided step. */
+/** Converts a step's decision to its ledger record. */
 public final class StepRecords {
     private StepRecords() {}
 
-    /** @param objective of the run; null for plain text */
+    /** @param objective the run's objective, or null for pretraining */
     public static StepRecord of(Decision decision, FeedPlan feed, ObjectiveSpec objective) {
         SampleRange samples = feed.step(decision.step());
         return new StepRecord(

@@ -23,21 +23,21 @@ import org.steelworks.text.chat.ChatTemplate;
 import org.steelworks.text.tokens.Tokenizer;
 
 /**
- * Judges answers as a run's recipe says: by a built-in rule, or by the user's own program. Opens the tokenizer when it is first
- * needed, for a worker knows its run before it has the run's files.
+ * Computes rewards for completions with the recipe's built-in rule or the user's reward program. Opens the tokenizer
+ * lazily, because a worker is assigned to a run before it has the run's files.
  */
 public final class AnswerJudge implements RewardFunction {
     private final Path folder;
     private final boolean seesAll;
     private final List<Integer> listedEnds;
-    /** Null where a program rewards. */
+    /** Null if a program computes the rewards. */
     private final RewardRule rule;
-    /** Null where a rule does. */
+    /** Null if a rule computes the rewards. */
     private final RewardProgram program;
 
     private Tokenizer tokenizer;
 
-    /** @param folder with the run's tokenizer */
+    /** @param folder the folder of the run's tokenizer */
     AnswerJudge(ObjectiveSpec.Grpo settings, Path folder) {
         this.folder = folder;
         this.seesAll = settings.seesAll();
@@ -47,7 +47,7 @@ public final class AnswerJudge implements RewardFunction {
         this.program = asked ? new RewardProgram(settings.command(), RewardProgram.LIMIT, settings.confined()) : null;
     }
 
-    /** That of a run; null where its model writes no answers. */
+    /** Returns a run's reward function, or null unless it is a GRPO run. */
     public static AnswerJudge of(RunSetup setup) {
         return setup.objective() == null || setup.objective().kind() != RunKind.GRPO
                 ? null
@@ -80,7 +80,7 @@ public final class AnswerJudge implements RewardFunction {
                 .toList();
     }
 
-    /** Prompt and answer with their special tokens, as the original's rules are given them. */
+    /** Decodes prompt and completion with their special tokens, which is the input of Steel-LLM's reward rules. */
     private String all(int[] prompt, Answer answer) {
         return tokenizer()
                 .decode(
@@ -130,7 +130,7 @@ public final class AnswerJudge implements RewardFunction {
         return ends;
     }
 
-    /** The tokens that end an answer for workers that read a tokenizer's folder. */
+    /** The end token ids that workers derive from a tokenizer folder. */
     public static Set<Integer> ends(Path folder) throws IOException {
         try (Tokenizer tokenizer = Tokenizer.open(folder)) {
             return ends(folder, tokenizer);
@@ -145,7 +145,10 @@ public final class AnswerJudge implements RewardFunction {
                 .toList();
     }
 
-    /** The end token of a template counts only where the folder names it: runs of earlier versions must resume to the same bits. */
+    /**
+     * A template's end token counts only if the folder declares it, so that runs of earlier versions resume
+     * bit-exactly.
+     */
     private static Set<Integer> ends(Path folder, Tokenizer tokenizer) throws IOException {
         Set<Integer> ends = new HashSet<>();
         Map<String, Integer> special = tokenizer.special().byText();

@@ -24,19 +24,20 @@ import org.steelworks.gpu.generate.Sampling;
 import org.steelworks.text.chat.ChatMessage;
 
 /**
- * Has a model answer prompts several times each and keeps what is right, for another model to learn from. A prompt's answers are a
- * line of a file once all of them are judged, so whoever goes on later goes on behind the last line and gets the same answers.
+ * Samples several completions per prompt and scores them, so that another model can train on the correct ones
+ * (rejection sampling). A prompt's line is written once all its completions are scored. A resumed run continues after
+ * the last line and produces the same completions.
  */
 public final class AnswerSampler {
-    /** All answers, a line for each prompt. */
+    /** The output file, with one line per prompt. */
     public static final String ANSWERS = "answers.jsonl";
 
-    /** What a prompt's answers are made with; {@code sampling} has the seed of all. */
+    /** The generation and reward settings. Each completion's seed derives from the one in {@code sampling}. */
     public record Settings(int completions, int newTokens, Sampling sampling, ObjectiveSpec.Grpo reward) {}
 
-    /** Told after each prompt. */
+    /** Called after each prompt. */
     public interface Listener {
-        /** @param line what the file has of the prompt */
+        /** @param line the line written for the prompt */
         void answered(long prompts, ObjectNode line);
     }
 
@@ -51,7 +52,7 @@ public final class AnswerSampler {
     private final Settings settings;
     private final Path tokenizer;
 
-    /** @param tokenizer its folder */
+    /** @param tokenizer the tokenizer folder */
     public AnswerSampler(LanguageModel model, Path tokenizer, Settings settings) {
         this.model = model;
         this.tokenizer = tokenizer;
@@ -59,9 +60,9 @@ public final class AnswerSampler {
     }
 
     /**
-     * Answers prompts that the folder has no line of.
+     * Generates completions for the prompts that are not in the output file yet.
      *
-     * @param rows JSON with {@code prompt} and {@code answer}
+     * @param rows JSON objects with {@code prompt} and {@code answer}
      */
     public void write(List<String> rows, Path out, Listener listener) throws IOException {
         TextGenerator texts = new TextGenerator(model);

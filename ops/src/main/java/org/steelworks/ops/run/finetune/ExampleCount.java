@@ -7,13 +7,13 @@ import org.steelworks.core.spec.ExamplesSpec;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.data.finetune.example.ExampleRows;
 
-/** How long a fine-tuning run will be, before its examples are rows. Blocks on the disk. */
+/** Estimates the length of a fine-tuning run before its examples are tokenized. Blocks on disk I/O. */
 public final class ExampleCount {
     private ExampleCount() {}
 
     /**
-     * The run with the steps that follow from its passes if every row of its files is an example; as it is where the recipe gives the
-     * steps, and where a file is missing.
+     * Returns the spec with its steps computed from the epochs, assuming that every input row is a valid example.
+     * Returns it unchanged if the recipe sets the steps or a file is missing.
      */
     public static RunSpec.Training counted(RunSpec.Training spec) throws IOException {
         if (!spec.kind().tunes() || spec.examples().epochs() == 0) {
@@ -34,8 +34,8 @@ public final class ExampleCount {
     }
 
     /**
-     * The steps of a training run if every row of its files is an example, where they are fewer than a limit. Reads no more rows
-     * than that takes.
+     * Returns the run's steps if they are below {@code limit}, assuming that every input row is a valid example. Reads
+     * only as many rows as needed.
      */
     public static OptionalLong stepsBelow(RunSpec.Training spec, long limit) throws IOException {
         long steps = spec.train().steps();

@@ -10,8 +10,9 @@ import org.steelworks.ops.run.data.RunData;
 import org.steelworks.ops.run.files.FolderRecipe;
 
 /**
- * Keeps a run that has begun from getting other rows. Its rows may be missing, such as on a standby node that took over before it
- * had copied them. Rows that are encoded again are kept only if they give the run's recipe digest.
+ * Ensures that re-encoding never changes the tokenized rows of a started run. The rows may be missing, for example on a
+ * standby node that took over before it had copied them. Re-encoded rows are kept only if they reproduce the run's
+ * recipe digest.
  */
 final class LostRows {
     private static final String REMAINS = TuningRun.FOLDER + ".old";
@@ -23,7 +24,7 @@ final class LostRows {
 
     private LostRows() {}
 
-    /** Encodes the rows of a run. Where that fails for a run that has begun, what was left of its rows stays. */
+    /** Encodes a run's rows. If that fails for a started run, its previous files are restored. */
     static void guard(RunSpec.Training spec, Path dir, Encoding encoding) throws IOException {
         String digest = FolderRecipe.digest(dir);
         if (digest == null || FolderRecipe.steps(dir) == 0) {

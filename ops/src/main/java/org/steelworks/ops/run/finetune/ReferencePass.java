@@ -21,24 +21,25 @@ import org.steelworks.data.finetune.example.RowsReport;
 import org.steelworks.eval.inference.ModelFolder;
 
 /**
- * Gives the rows of a DPO run the scores of its reference model. A CPU run computes them in this process. A GPU run encodes its
- * examples twice: first to list the pairs for the GPU nodes, and then with their scores. Blocks on the disk.
+ * Adds the reference model's log-probabilities to the rows of a DPO run. A CPU run computes them in this process. A GPU
+ * run encodes its examples twice: first to list the pairs for the GPU nodes, and then with their scores. Blocks on disk
+ * I/O.
  */
 public final class ReferencePass {
-    /** In the run's folder, until the rows are made. */
+    /** The working folder within the run folder. It exists until the rows are written. */
     static final String FOLDER = "reference.pass";
 
     private static final String SCORES = "scores";
 
     /**
-     * What the GPU nodes have to score.
+     * The input for the GPU nodes.
      *
      * @param model a Hugging Face folder
-     * @param file has the tokens of all pairs, which are equally long
-     * @param digest of that file
+     * @param file the tokens of all pairs, which have equal length
+     * @param digest the digest of that file
      */
     public record Pairs(Path model, Path file, long count, Digest128 digest) {
-        /** Where their {@link ScoreFile} is. */
+        /** The path of the pairs' {@link ScoreFile}. */
         public Path scores() {
             return file.resolveSibling(SCORES);
         }

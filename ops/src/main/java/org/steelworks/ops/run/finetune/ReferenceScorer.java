@@ -24,9 +24,9 @@ import org.steelworks.gpu.objective.TokenObjective;
 import org.steelworks.gpu.tensor.FlatVectors;
 import org.steelworks.gpu.tensor.Placement;
 
-/** The reference of a run that learns from pairs, on a device thread of its own. */
+/** Computes sequence log-probabilities under DPO's reference model, on a dedicated device thread. */
 public final class ReferenceScorer implements RowScorer, AutoCloseable {
-    /** How the run's workers compute, so that the reference rounds as the policy will. */
+    /** The compute settings of the run's workers, so that the reference model rounds exactly like the policy. */
     public record Settings(TrainSpec.Device device, TrainSpec.Precision precision, int threads) {
         public static Settings of(RunSpec.Training run) {
             return new Settings(
@@ -40,7 +40,7 @@ public final class ReferenceScorer implements RowScorer, AutoCloseable {
     private final DeviceVectors weights;
     private final DigestStream identity = new DigestStream();
 
-    /** @param folder of the model */
+    /** @param folder the model folder */
     public ReferenceScorer(Settings settings, Path folder) {
         this.device = DeviceThread.start(Placement.of(settings.device()), new DeviceSettings(settings.threads(), 1));
         try (ModelFolder model = ModelFolder.open(folder)) {
@@ -70,7 +70,7 @@ public final class ReferenceScorer implements RowScorer, AutoCloseable {
         return identity.digest();
     }
 
-    /** Each pair has a pass of its own, as in training, so the policy's first values have the same bits. */
+    /** Runs one forward pass per pair, as training does, so that the initial policy gives bit-identical values. */
     @Override
     public double[] score(int[] rows, int count) {
         return device.call("score rows", () -> {

@@ -9,11 +9,11 @@ import org.steelworks.data.finetune.example.AnswerKeyRule;
 import org.steelworks.eval.task.reward.RewardRule;
 
 /**
- * Whether a run's reward can read the answers that its prompts come with: a rule that cannot would reward nothing, for as long as the
- * run takes.
+ * Checks that a run's reward rule can parse each prompt's reference answer. Otherwise that prompt would never earn a
+ * reward.
  */
 record RewardKeys(String name, RewardRule rule) implements AnswerKeyRule {
-    /** The rule for a run's reward; a program of the user's knows itself what it reads. */
+    /** Returns the check for a run's reward. Rows for a user's reward program are not checked. */
     static AnswerKeyRule of(ObjectiveSpec objective) {
         return objective.method() instanceof ObjectiveSpec.Grpo grpo ? of(grpo) : AnswerKeyRule.NONE;
     }

@@ -20,14 +20,14 @@ import org.steelworks.ops.platform.machine.NodeTokens;
 import org.steelworks.ops.remote.s3.S3Credentials;
 
 /**
- * A user's program that gives rewards: one line in, one number out. It may end after each answer, or stay and be asked line by
- * line. What it says on standard error is kept for the message of its failure. One thread at a time.
+ * Runs a user's reward program, which reads one JSON line and prints one number. It may exit after each reply or keep
+ * serving lines. Its standard error is kept for failure messages. Not thread-safe.
  */
 final class RewardProgram implements AutoCloseable {
-    /** Least time that the program may be silent while it owes an answer. A line on standard error starts the time again. */
+    /** The minimum timeout for a reply. Each line on standard error restarts the timer. */
     static final Duration LIMIT = Duration.ofMinutes(1);
 
-    /** The program may be silent this many times as long as its slowest answer took. */
+    /** The timeout is at least this multiple of the slowest reply so far. */
     private static final int SLOWEST_FACTOR = 10;
 
     private static final int TRIES = 3;
@@ -43,9 +43,9 @@ final class RewardProgram implements AutoCloseable {
     });
     private ChildProcess process;
     private BufferedReader answers;
-    /** Whether the process has answered. */
+    /** Whether the current process has replied at least once. */
     private boolean proven;
-    /** Whether it answers only once its input has ended. */
+    /** Whether to close standard input after each line, for programs that read to EOF before they reply. */
     private boolean readsToTheEnd;
 
     private long slowestNs;
@@ -58,10 +58,10 @@ final class RewardProgram implements AutoCloseable {
     }
 
     /**
-     * The reward that the program gives for a line.
+     * Returns the program's reward for a line.
      *
-     * @param working called now and then while the program thinks
-     * @throws RewardFailed after three tries, with what the program did
+     * @param working called periodically while waiting
+     * @throws RewardFailed after three failed attempts; the message describes the last
      */
     double reward(String line, Runnable working) {
         String failure = "";
@@ -94,7 +94,7 @@ final class RewardProgram implements AutoCloseable {
         boolean before = proven;
         String answer = ask(line, working);
         if (answer == null && before) {
-            // it ends after some answers: the next one gets this line
+            // the program exited after earlier replies, so send this line to a new process
             end();
             answer = ask(line, working);
         }
@@ -105,7 +105,7 @@ final class RewardProgram implements AutoCloseable {
         return answer;
     }
 
-    /** @return null where the program ended instead */
+    /** @return the reply, or null if the program exited without one */
     private String ask(String line, Runnable working) throws IOException {
         if (process == null) {
             start();
@@ -146,7 +146,10 @@ final class RewardProgram implements AutoCloseable {
         }
     }
 
-    /** Whoever gives up ends the program: its answer would be taken for that to the next line. */
+    /**
+     * Runs the heartbeat callback. If it throws, kills the program, whose late reply would be mistaken for that of the
+     * next line.
+     */
     private void tell(Runnable working) {
         try {
             working.run();
@@ -164,7 +167,7 @@ final class RewardProgram implements AutoCloseable {
                 input.close();
             }
         } catch (IOException e) {
-            // it did not read on, and may have answered nevertheless
+            // the program stopped reading, but may still have replied
             return read(output);
         }
         return read(output);
@@ -180,7 +183,7 @@ final class RewardProgram implements AutoCloseable {
 
     private void start() throws IOException {
         ProcessBuilder builder = new ProcessBuilder(command);
-        // a number that waits in a buffer of Python's would never come
+        // Python would otherwise buffer the reply indefinitely
         builder.environment().put("PYTHONUNBUFFERED", "1");
         if (confined) {
             S3Credentials.removeFrom(builder.environment());

@@ -13,7 +13,7 @@ import java.util.stream.Stream;
 import org.steelworks.eval.task.answer.ChoiceItem;
 import org.steelworks.eval.task.reward.AnswerKey;
 
-/** The row of a prompt's file, as far as rewards need it: {@code answer}, or the columns of Steel-LLM's own tables. */
+/** Reads the fields that rewards need from a prompt's row: {@code answer}, or the columns of Steel-LLM's datasets. */
 record RewardRow(ObjectNode fields) {
     /** Plain ASCII, so that a program reads the same whatever encoding it expects. */
     private static final JsonMapper JSON =
@@ -27,7 +27,7 @@ record RewardRow(ObjectNode fields) {
      */
     static final String CANONICAL = "steelworks_canonical_answer";
 
-    /** @throws IllegalArgumentException where the text is no JSON object */
+    /** @throws IllegalArgumentException if the text is not a JSON object */
     static RewardRow of(String json) {
         try {
             if (JSON.readTree(json) instanceof ObjectNode fields) {
@@ -50,7 +50,7 @@ record RewardRow(ObjectNode fields) {
                 .orElse(NullNode.getInstance());
     }
 
-    /** What a rule compares answers with; empty where the row has no answer. */
+    /** The reference answer and its options, or empty if the row has no answer. */
     Optional<AnswerKey> key() {
         JsonNode answer = answer();
         return answer.isNull() ? Optional.empty() : Optional.of(new AnswerKey(answer.asText(), options()));
@@ -91,12 +91,12 @@ record RewardRow(ObjectNode fields) {
         return texts;
     }
 
-    /** The prompt as its file has it; empty where that is not one text. */
+    /** The row's prompt, or empty if it is not a plain string. */
     Optional<String> prompt() {
         return Optional.of(fields.path("prompt")).filter(JsonNode::isTextual).map(JsonNode::asText);
     }
 
-    /** What a program is told of an answer: one line, all fields of the row among it. */
+    /** Builds a reward program's input line: all fields of the row, plus the prompt, completion and answer. */
     String line(String prompt, String completion) {
         ObjectNode line = fields.deepCopy();
         line.put("prompt", prompt).put("completion", completion).set("answer", answer());

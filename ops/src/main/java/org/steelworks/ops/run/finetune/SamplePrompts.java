@@ -26,9 +26,9 @@ public final class SamplePrompts {
     private SamplePrompts() {}
 
     /**
-     * The rows as {@link AnswerSampler} takes them.
+     * Returns the rows in the format of {@link AnswerSampler}.
      *
-     * @throws IOException with the line, if a row has no prompt or an answer that the reward cannot read
+     * @throws IOException if a row has no prompt, or an answer that the reward cannot parse; the message gives the line
      */
     public static List<String> read(Path file, ObjectiveSpec.Grpo reward) throws IOException {
         AnswerKeyRule answers = RewardKeys.of(reward);

@@ -14,7 +14,7 @@ final class SavedScores extends PairScorer implements Closeable {
     private final RowScorer scorer;
     private final Digest128 identity;
 
-    /** @param identity of all that the scores depend on besides the rows */
+    /** @param identity a digest of everything besides the tokens that affects the scores */
     SavedScores(Path path, RowScorer scorer, Digest128 identity) throws IOException {
         this.file = new ScoreFile(path);
         this.scorer = scorer;

@@ -13,8 +13,8 @@ import org.steelworks.core.digest.Digest128;
 import org.steelworks.core.io.Disk;
 
 /**
- * The scores that a reference pass has so far. Each pair has an entry at a fixed position: two scores and a digest. An entry counts
- * only if it is intact and was written with the same key, which stands for all that the scores depend on.
+ * Stores the scores of a reference pass. Each pair has an entry at a fixed offset: two scores and a digest. An entry is
+ * valid only if it is intact and was written with the same key, which covers every input of the scores.
  */
 public final class ScoreFile implements Closeable {
     private static final int ENTRY_BYTES = 2 * Double.BYTES + Digest128.BYTES;

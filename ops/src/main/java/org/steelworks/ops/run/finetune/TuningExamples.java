@@ -5,11 +5,11 @@ import org.steelworks.core.spec.RunSpec;
 import org.steelworks.data.finetune.example.RowsRequest;
 import org.steelworks.ops.run.files.StartingModel;
 
-/** Which rows a fine-tuning run is made of. Looks at the model's folder. */
+/** Builds the tokenization request for a fine-tuning run's examples. Reads the model folder. */
 public final class TuningExamples {
     private TuningExamples() {}
 
-    /** What a recipe asks for, with the tokenizer that it names or that lies with its model. */
+    /** Builds the request with the recipe's tokenizer, or else the one stored with its model. */
     public static RowsRequest request(RunSpec.Training spec) throws IOException {
         return request(spec, StartingModel.of(spec.model()));
     }

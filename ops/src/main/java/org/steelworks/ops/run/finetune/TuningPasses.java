@@ -17,7 +17,10 @@ public final class TuningPasses {
 
     private TuningPasses() {}
 
-    /** Before the rows are made. Empty where the files cannot be read here. Blocks on the disk. */
+    /**
+     * Estimates the passes before tokenization. The result is empty if this machine cannot read the files. Blocks on
+     * disk I/O.
+     */
     public static SourcePasses estimated(RunSpec.Training run, Workload workload) {
         if (!workload.samples().isEmpty()) {
             return of(run, workload.samples());
@@ -41,7 +44,7 @@ public final class TuningPasses {
         }
     }
 
-    /** @param samples of each file, or one number for files that were written as one set */
+    /** @param samples the sample count of each file, or a single count if the files were written as one set */
     static SourcePasses of(RunSpec.Training run, List<Long> samples) {
         List<Source> files = run.examples().train();
         long total = samples.stream().mapToLong(Long::longValue).sum();

@@ -36,23 +36,24 @@ import org.steelworks.ops.run.files.SettingsRule;
 import org.steelworks.ops.run.files.StartingModel;
 
 /**
- * Makes a fine-tuning run one that trains on shards: its examples become rows in the run's folder, once, before the first step.
- * A pretraining run only gets a copy of its start. Blocks on the disk.
+ * Prepares a run before its first step. Fine-tuning examples are tokenized once into shards in the run folder, so that
+ * they are read like pretraining data. A pretraining run only gets a copy of its initial weights. Blocks on disk I/O.
  */
 public final class TuningRun {
-    /** Folder of the rows in that of the run. */
+    /** The run's subfolder for the tokenized rows. */
     public static final String FOLDER = "examples";
 
-    /** Folder in that of the run that holds the state of {@code dpo.reference: RUN@STEP} until the rows are made. */
+    /** The run's subfolder that holds the state of {@code dpo.reference: RUN@STEP} until the rows are written. */
     public static final String REFERENCE_STEP = "reference.step";
 
     private static final String FILE = "rows.json";
 
     /**
-     * What is kept of the making; paths as they were found.
+     * The contents of {@code rows.json}, with the paths as they were during preparation.
      *
-     * @param arithmetic of the stored reference values and of the first chapter; null in folders of earlier releases
-     * @param listedEnds more tokens that end a GRPO answer; a run that was stored without them resumes without them
+     * @param arithmetic the arithmetic version of the stored reference scores and the first chapter; null in folders of
+     *     earlier releases
+     * @param listedEnds additional tokens that end a GRPO completion; a run stored without them resumes without them
      */
     private record Made(
             String start,
@@ -68,19 +69,19 @@ public final class TuningRun {
     private TuningRun() {}
 
     /**
-     * The run with its rows, which are made where the folder has none.
+     * Tokenizes the examples if necessary, and returns the spec that trains on the resulting shards.
      *
-     * @param dir folder of the run
-     * @throws IOException that says which example, file or model cannot be used and what to do
+     * @param dir the run folder
+     * @throws IOException if an example, file or model is unusable; the message names it and a remedy
      */
     public static RunSpec.Training prepared(RunSpec.Training spec, Path dir) throws IOException {
         return prepared(spec, dir, RowsProgress.NONE, null);
     }
 
     /**
-     * The same, and reports how far the encoding is.
+     * Prepares the run and reports the encoding progress.
      *
-     * @param scored the answer to an earlier {@link ReferencePass.ScoresMissing}, or null
+     * @param scored the scores requested by an earlier {@link ReferencePass.ScoresMissing}, or null
      */
     public static RunSpec.Training prepared(
             RunSpec.Training spec, Path dir, RowsProgress progress, ReferencePass.Scored scored) throws IOException {
@@ -94,7 +95,7 @@ public final class TuningRun {
         return read(spec, dir);
     }
 
-    /** The run as it was prepared before. */
+    /** Returns the spec of a run that is already prepared. */
     public static RunSpec.Training read(RunSpec.Training spec, Path dir) throws IOException {
         if (!spec.kind().tunes()) {
             return TuningStart.asPrepared(spec, dir);
@@ -102,7 +103,10 @@ public final class TuningRun {
         return with(spec, dir.resolve(FOLDER), made(dir));
     }
 
-    /** The arithmetic of a prepared run's first chapter. Its fingerprint says the same, but is stored only with a checkpoint. */
+    /**
+     * The arithmetic version of a prepared run's first chapter. The fingerprint includes it too, but is stored only
+     * with a checkpoint.
+     */
     public static Arithmetic firstArithmetic(RunSpec.Training spec, Path dir) throws IOException {
         return Objects.requireNonNullElse(spec.kind().tunes() ? made(dir).arithmetic() : null, Arithmetic.V1);
     }
@@ -120,7 +124,7 @@ public final class TuningRun {
         }
     }
 
-    /** Makes a copy of another run's rows name the starting weights and the tokenizer in their new run. */
+    /** Updates rows copied from another run to refer to this run's initial weights and tokenizer. */
     public static void adopt(Path dir) throws IOException {
         Made made = made(dir);
         write(
@@ -138,7 +142,7 @@ public final class TuningRun {
                 .file(FOLDER, FILE, JSON.writerWithDefaultPrettyPrinter().writeValueAsBytes(made));
     }
 
-    /** Whether a run's folder has its rows. */
+    /** Whether the run's examples have been tokenized. */
     public static boolean isMade(Path dir) {
         return Files.isRegularFile(dir.resolve(FOLDER).resolve(FILE));
     }
@@ -153,7 +157,10 @@ public final class TuningRun {
         return TuningPasses.of(spec, samples(dir));
     }
 
-    /** What a prepared run is made of: a line of counts, then lines about its files and fields; empty for other kinds of run. */
+    /**
+     * Summarizes a prepared run's examples: a line of counts, then lines about files and fields. Empty unless the run
+     * is fine-tuning.
+     */
     public static String examples(RunSpec.Training spec, Path dir) throws IOException {
         if (!spec.kind().tunes()) {
             return "";
@@ -169,7 +176,9 @@ public final class TuningRun {
                         .orElse("") + String.join("\n", details);
     }
 
-    /** Packing and examples that are left out may make a run shorter than its warm-up, which its files did not show. */
+    /**
+     * Warns if packing or dropped examples made the run shorter than its warm-up, which the raw row count did not show.
+     */
     private static String lateWarning(RunSpec.Training spec) throws IOException {
         Optional<SettingsRule.Warning> found =
                 SettingsRule.warmup(spec.train(), spec.train().steps());
@@ -209,7 +218,7 @@ public final class TuningRun {
                                     ExampleRows.write(request, spec.data().order(), out, scorer, progress))
                     .write(spec, named.isEmpty() ? start : other, scored, folder);
         } else {
-            // each step asks the reference itself
+            // no stored scores: a run that needs a reference model evaluates it in each step
             rows = ExampleRows.write(
                     request, spec.data().order(), folder, (tokens, count) -> new double[count], progress);
         }
@@ -245,7 +254,10 @@ public final class TuningRun {
                         steps);
     }
 
-    /** The recorded folder of a hub model moves with the cache, such as to another control node. */
+    /**
+     * Resolves a recorded hub snapshot in the current cache, whose path may differ, for example on another control
+     * node.
+     */
     private static String here(String recorded, RunSpec.Training spec) {
         Optional<HubName> name = HubName.ofSnapshot(Path.of(recorded));
         return Stream.of(spec.model().init(), spec.model().tokenizer())
@@ -260,7 +272,7 @@ public final class TuningRun {
                 .toList();
     }
 
-    /** Steps that the recipe gives, or those of its passes, the last one rounded up. */
+    /** The recipe's step count, or the count for its epochs, rounded up. */
     static long steps(TrainSpec train, ExamplesSpec examples, long samples) {
         return examples.epochs() == 0
                 ? train.steps()

@@ -32,9 +32,12 @@ import org.steelworks.ops.run.files.StartCopy;
 import org.steelworks.ops.run.files.StartingModel;
 import org.steelworks.ops.run.files.UploadId;
 
-/** The weights that a fine-tuning run begins with. Blocks on the disk. */
+/** Stores a run's initial weights in its {@code start} folder. Blocks on disk I/O. */
 public final class TuningStart {
-    /** The folder in a run's own that holds the state of {@code model.init: RUN@STEP} until the start is copied from it. */
+    /**
+     * The run's subfolder that holds the state of {@code model.init: RUN@STEP} until the initial weights are copied
+     * from it.
+     */
     public static final String STEP = "start.step";
 
     private static final String FOLDER = AdaptedModel.START;
@@ -43,10 +46,11 @@ public final class TuningStart {
     private TuningStart() {}
 
     /**
-     * A Hugging Face folder with the weights. It is the run's own copy, unless it is a hub model, which can be fetched again.
+     * Returns a Hugging Face folder with the initial weights. It is the run's own copy, except for a hub model, which
+     * can be fetched again.
      *
-     * @param rollouts the run's prompt where workers on any machine generate answers, else null. They find the tokenizer and the
-     *     token that ends an answer in the folder
+     * @param rollouts the run's prompt format if workers generate completions, otherwise null; such workers read the
+     *     tokenizer and the end token from the folder
      */
     static Path weights(StartingModel start, Path run, TrainedPrompt rollouts) throws IOException {
         Path init = Path.of(start.model().init());
@@ -58,7 +62,7 @@ public final class TuningStart {
         return copy(init, tokenizer, usage, run);
     }
 
-    /** Gives a pretraining run such a copy too. */
+    /** Copies a pretraining run's initial weights, if it has any. */
     static void ofPretraining(ModelSource model, Path run) throws IOException {
         if (model.init() == null) {
             return;
@@ -75,7 +79,7 @@ public final class TuningStart {
         }
     }
 
-    /** The pretraining run with its copy, if it has one. */
+    /** Points a pretraining spec to the run's copy of the initial weights, if there is one. */
     static RunSpec.Training asPrepared(RunSpec.Training spec, Path run) {
         String init = spec.model().init();
         // a run that is resumed with another model folder reads that folder, so that the recipe digest can refuse it
@@ -94,7 +98,7 @@ public final class TuningStart {
                 .isPresent();
     }
 
-    /** Gives a run of an earlier release the copy that it lacks, if the original is still what the run began with. */
+    /** Adds the missing copy to a run of an earlier release, if the source model is unchanged. */
     static void complete(RunSpec.Training prepared, Path run) throws IOException {
         Path init = prepared.model().init() == null
                 ? null

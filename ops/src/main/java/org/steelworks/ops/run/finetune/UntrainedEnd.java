@@ -16,10 +16,10 @@ import org.steelworks.ops.run.files.SettingsRule;
 import org.steelworks.text.tokens.Tokenizer;
 
 /**
- * The token that ends a run's answers, if the starting model never learnt it. LoRA leaves the output layer frozen, so it cannot
- * teach that token. Blocks on the disk.
+ * An end-of-answer token on which the starting model was never trained. LoRA leaves the output layer frozen, so it
+ * cannot learn that token. The checks block on disk I/O.
  *
- * @param token its text, safe to print
+ * @param token the token's text, safe to print
  * @param evidence what is wrong with its row of the output layer
  * @param plainWorks whether the end token of the plain format was trained
  */

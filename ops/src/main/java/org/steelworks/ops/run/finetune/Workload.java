@@ -10,15 +10,15 @@ import org.steelworks.data.finetune.example.RowLengths;
 import org.steelworks.gpu.plan.PacePlan;
 
 /**
- * The size of a run's micro-batches, for estimates of time and memory.
+ * The size of a run's micro-batches, for time and memory estimates.
  *
- * @param steps of the run; 0 where they are not known
- * @param length mean positions of a row after padding to the longest row of its micro-batch
- * @param longest positions of the longest row that the run is expected to meet
- * @param validationLength as {@code length}, in validations
- * @param validationBatches micro-batches of one validation; 0 without validation data
- * @param computed how much of the padded rows is computed
- * @param samples of each fine-tuning source; empty where the examples were not encoded
+ * @param steps the number of steps, or 0 if unknown
+ * @param length the mean sequence length after padding to the longest in each micro-batch
+ * @param longest the longest sequence length expected during the run
+ * @param validationLength like {@code length}, for validation
+ * @param validationBatches the micro-batches per validation; 0 without validation data
+ * @param computed the fraction of the padded positions that is computed
+ * @param samples the sample count of each fine-tuning source; empty if the examples were not encoded
  */
 public record Workload(
         long steps,
@@ -51,8 +51,8 @@ public record Workload(
     }
 
     /**
-     * From a sample of the examples of an SFT or DPO run. Other runs, and those whose examples cannot be read, get {@link #full}.
-     * Blocks on the disk.
+     * Estimates the workload from a sample of an SFT or DPO run's examples. Returns {@link #full} for other runs and
+     * for unreadable examples. Blocks on disk I/O.
      */
     public static Workload of(RunSpec.Training run) {
         if (!run.kind().tunes() || run.objective().kind() == RunKind.GRPO) {
@@ -91,7 +91,7 @@ public record Workload(
                 rows.sourceRows());
     }
 
-    /** For a group or pair with so many tokens in its prompt, and in all of its answers. */
+    /** The computed fractions of a group or pair, given its prompt length and the total length of its completions. */
     private static PacePlan.Computed shared(RunSpec.Training run, int length, double prompt, double answers) {
         double padded = (double) run.objective().rows() * length;
         boolean shares = !run.model().spec().feedForward().mixesPositions();

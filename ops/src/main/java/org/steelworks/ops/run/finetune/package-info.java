@@ -1,2 +1,2 @@
-/** What a fine-tuning run needs before it is a training run like others: its start, and its examples as rows. */
+/** Prepares fine-tuning runs (initial weights, tokenized examples, reference scores) and computes rewards. */
 package org.steelworks.ops.run.finetune;

@@ -19,11 +19,11 @@ import org.steelworks.ops.run.replay.Replay;
 import org.steelworks.ops.run.replay.StepReplay;
 
 /**
- * The samples of a step, ranked by their own loss with the weights before that step.
+ * The samples of a step, ranked by their individual loss under the weights before that step.
  *
- * @param samples worst first; those that the run skips are left out
- * @param skip the samples that a fork should leave out: the worst one, others that stand out, the rest of their text where that is in
- *     later steps, and the repeats of all these in later epochs
+ * @param samples highest loss first, without the samples that the run skips
+ * @param skip the samples that a fork should skip: the worst one, other outliers, continuations of their text in later
+ *     steps, and the repeats of all these in later epochs
  */
 public record Blame(long step, List<Blamed> samples, List<Long> skip) {
 
@@ -55,7 +55,7 @@ public record Blame(long step, List<Blamed> samples, List<Long> skip) {
     }
 
     /**
-     * The blocks that stand out. At most one more step's worth of neighbours is computed.
+     * Returns the blocks with an outlier loss. Scores at most one more step's worth of neighbouring blocks.
      *
      * @param continuous whether a block's text continues in its neighbours
      */

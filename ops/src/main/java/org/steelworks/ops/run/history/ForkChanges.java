@@ -29,9 +29,9 @@ final class ForkChanges {
     private ForkChanges() {}
 
     /**
-     * What the fork's ledger records.
+     * Validates the fork, and returns the entry for its ledger.
      *
-     * @throws IllegalArgumentException with the cause and the nearest thing that is possible
+     * @throws IllegalArgumentException with the cause and the closest valid alternative
      */
     static Fork of(RecordedRun parent, Recipe recipe) throws IOException {
         ForkSpec fork = recipe.training().fork();
@@ -78,7 +78,7 @@ final class ForkChanges {
         return new Fork(parent.dir().toString(), fork.step(), changes);
     }
 
-    /** Why a fork will differ from its parent although nobody asked for that, a sentence each. */
+    /** Warns of unrequested differences between a fork and its parent, one sentence each. */
     static List<String> warnings(RecordedRun parent, Recipe recipe) throws IOException {
         long step = recipe.training().fork().step();
         Map<String, String> then = Setting.texts(parent.recipeOf(step + 1).settings());

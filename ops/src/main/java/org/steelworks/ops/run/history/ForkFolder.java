@@ -39,9 +39,9 @@ import org.steelworks.ops.run.replay.Replay;
 import org.steelworks.ops.run.replay.StepReplay;
 
 /**
- * Makes the folder of a fork look like that of a run which was stopped after the fork's step. The ledger arrives last, so a folder
- * without one is made again. The parent is only read. If it has no checkpoint of that step, the fork gets the one before, and its workers
- * replay the rest.
+ * Creates a fork's folder as if its run had stopped after the fork step. The ledger is written last, so a folder
+ * without one is incomplete and is recreated. The parent is only read. If it has no checkpoint at that step, the fork
+ * gets the previous one, and its workers replay the remaining steps.
  */
 final class ForkFolder {
 
@@ -68,7 +68,8 @@ final class ForkFolder {
     void make(boolean local, Replay.Listener listener) throws IOException {
         Fork recorded = ForkChanges.of(parent, recipe);
         StepReplay replay = StepReplay.after(parent, fork.step());
-        // null before the parent's first checkpoint: the replay then shows whether the workers compute its bits
+        // null before the parent's first checkpoint; the replay then shows whether the workers reproduce the parent bit
+        // for bit
         Fingerprint workers = local && isForWorkers(replay)
                 ? replay.requireThisMachine()
                 : replay.fingerprint().orElse(null);
@@ -162,7 +163,7 @@ final class ForkFolder {
         }
     }
 
-    /** With the links of its existing part resolved. */
+    /** Resolves symbolic links in the part of the path that exists. */
     private static Path real(Path path) throws IOException {
         return Files.exists(path) ? path.toRealPath() : real(path.getParent()).resolve(path.getFileName());
     }
@@ -187,7 +188,7 @@ final class ForkFolder {
         }
         parent.fetchStart(listener::note);
         if (parent.spec().kind().tunes()) {
-            // in pretraining, the check of an adapter or the replay finds a changed start
+            // in pretraining, the adapter check or the replay detects changed initial weights
             replay.requireSameStart(RunData.recipeDigestOf(parent.spec(), parent.dir()));
         }
         Fingerprint fingerprint = writeState(replay, workers, unfinished, listener);

@@ -22,12 +22,13 @@ import org.steelworks.ops.run.replay.ForkKeyRule;
 import org.steelworks.ops.run.replay.RecordedRun;
 
 /**
- * What a user asks of a fork.
+ * The user's options for a fork.
  *
- * @param step the last step that is taken from the parent
- * @param sets {@code key=value}, as for {@code --set}; {@code data.train.N.weight} sets the weight of one data set
- * @param skip samples to leave out, besides those that the parent leaves out
- * @param cooldown steps of a linear decay to zero, after which the fork ends; 0 for none
+ * @param step the last step taken from the parent
+ * @param sets {@code key=value} overrides, as for {@code --set}; {@code data.train.N.weight} sets the weight of one
+ *     dataset
+ * @param skip samples to skip in addition to those that the parent skips
+ * @param cooldown the steps of a linear learning-rate decay to zero, after which the fork ends; 0 for none
  */
 public record ForkRequest(long step, List<String> sets, List<Long> skip, long cooldown) {
 
@@ -43,7 +44,7 @@ public record ForkRequest(long step, List<String> sets, List<Long> skip, long co
         if (cooldown < 0 || cooldown > Integer.MAX_VALUE) {
             throw new IllegalArgumentException("a cooldown of " + cooldown + " steps is not possible: give 1 or more");
         }
-        // by name, before a value makes the reader open a file
+        // check the keys first, because parsing a value may open a file
         for (String set : sets) {
             String key = key(set);
             if (!ForkKeyRule.mayChange(key) && !isMixture(set)) {
@@ -72,9 +73,9 @@ public record ForkRequest(long step, List<String> sets, List<Long> skip, long co
     }
 
     /**
-     * The fork's recipe. Training it in a new folder makes the fork.
+     * Builds the fork's recipe. Training it in a new folder creates the fork.
      *
-     * @throws IllegalArgumentException where the parent cannot be forked like this
+     * @throws IllegalArgumentException if these options are invalid for the parent
      */
     public Recipe recipe(RecordedRun parent) throws IOException {
         parent.requireStep(step, 0);
@@ -115,7 +116,10 @@ public record ForkRequest(long step, List<String> sets, List<Long> skip, long co
         return options;
     }
 
-    /** A linear schedule whose warm-up ends at the fork, so that the recipe says all. */
+    /**
+     * Expresses the cooldown as a linear schedule whose warm-up ends at the fork step, so that the recipe fully
+     * describes it.
+     */
     private List<String> cooldown(RecordedRun parent) throws IOException {
         TrainSpec train = parent.prepared(parent.recipeOf(step)).train();
         double rate = step == 0 ? 0 : LearningRateSchedule.of(train).rate(step - 1);
@@ -137,7 +141,7 @@ public record ForkRequest(long step, List<String> sets, List<Long> skip, long co
         return options;
     }
 
-    /** The weights of all sets after the step; empty where none is set. */
+    /** The weights of all sets after the fork step, or empty if no override changes a weight. */
     private List<Double> weights(RecordedRun parent) throws IOException {
         if (sets.stream().noneMatch(ForkRequest::isMixture)) {
             return List.of();
@@ -179,7 +183,10 @@ public record ForkRequest(long step, List<String> sets, List<Long> skip, long co
         }
     }
 
-    /** A whole {@code data.train}, which may differ from the parent's in its weights only. */
+    /**
+     * Returns the weights of a complete {@code data.train} override, which may differ from the parent's only in its
+     * weights.
+     */
     private static List<Double> listed(RecordedRun parent, String set) throws IOException {
         List<DataSpec.ShardSource> own = sources(parent.recipe().training());
         RunSpec.Training changed = parent.read(List.of(set)).training();

@@ -16,10 +16,11 @@ import org.steelworks.ops.run.replay.ReplayStage;
 import org.steelworks.ops.run.replay.StepReplay;
 
 /**
- * Finds the stages that a fork's workers have to replay before its first own step.
+ * Finds the stages that a fork's workers must replay before the fork's first new step.
  *
- * @param digest of the fork's recipe
- * @param newChapter whether the workers may compute other bits than the parent's. This task then replays the steps itself
+ * @param digest the fork's recipe digest
+ * @param newChapter whether the workers' fingerprint may differ from the parent's; if so, this task replays the steps
+ *     itself
  */
 public record PlanForkReplay(
         JobId job, RunSpec.Training spec, Path dir, String digest, boolean confined, boolean newChapter)

@@ -16,9 +16,9 @@ import org.steelworks.ops.run.files.FolderRecipe;
 import org.steelworks.ops.run.files.RunFolder;
 
 /**
- * How runs differ. Only reads; blocks on the disk.
+ * The differences between runs. Computing them blocks on disk I/O.
  *
- * @param keys the value in each run, of the recipe keys that differ; null where a run does not have the key
+ * @param keys the recipe keys that differ, with each run's value, or null if a run lacks the key
  * @param ledgers for each run after the first, how its ledger compares with the first run's
  */
 public record RunComparison(Map<String, List<String>> keys, List<Ledgers> ledgers) {
@@ -29,7 +29,7 @@ public record RunComparison(Map<String, List<String>> keys, List<Ledgers> ledger
      */
     public record Ledgers(long shared, boolean parted) {}
 
-    /** @param runs folders, absolute */
+    /** @param runs the absolute paths of the run folders */
     public static RunComparison of(List<Path> runs) throws IOException {
         List<Map<String, String>> recipes = new ArrayList<>();
         for (Path run : runs) {
@@ -82,7 +82,7 @@ public record RunComparison(Map<String, List<String>> keys, List<Ledgers> ledger
         return keys;
     }
 
-    /** A fork names its own copies of its parent's files, which is no difference. */
+    /** A fork's recipe points to its own copies of the parent's files. These paths do not count as differences. */
     private static boolean isOwnCopy(String key, Map<String, String> recipe, Path run) {
         return key.startsWith("model.")
                 && !"null".equals(recipe.get("fork.run"))

@@ -28,9 +28,9 @@ import org.steelworks.ops.run.replay.Replay;
 import org.steelworks.ops.run.replay.StepReplay;
 
 /**
- * Gives a new run what it takes from another run: the state of a fork, or the weights of {@code RUN@STEP} as its start or
- * DPO reference. It also copies the starting model's licence.
- * Blocks on the disk, and for as long as a replay takes. Each method may be repeated after a crash.
+ * Initializes a new run from another run: with a fork's state, or with the weights of {@code RUN@STEP} as the initial
+ * or DPO reference model. Also copies the initial model's licence. Blocks on disk I/O and during any replay. Each
+ * method may be repeated after a crash.
  */
 public final class RunOrigin {
 
@@ -46,7 +46,7 @@ public final class RunOrigin {
         prepare(recipe, dir, confined, false, listener);
     }
 
-    /** The same for a run whose workers are on this machine. It refuses a fork that they could not replay. */
+    /** Prepares a run whose workers are on this machine. Rejects a fork that they could not replay. */
     public static void prepareLocally(Recipe recipe, Path dir, Replay.Listener listener) throws IOException {
         prepare(recipe, dir, false, true, listener);
     }
@@ -101,8 +101,8 @@ public final class RunOrigin {
     }
 
     /**
-     * Makes the checkpoints that a fork took from its parent its own. The fork's recipe digest covers its data, so it is known only once a node
-     * has opened them.
+     * Rewrites the manifests of a fork's inherited checkpoints with the fork's recipe digest. That digest covers the
+     * data, so it is known only after a node has opened the shards.
      */
     public static void adopt(RunFolder folder) throws IOException {
         long step = folder.retention().forkStep();

@@ -8,7 +8,7 @@ import org.steelworks.ops.platform.child.ChildTask;
 import org.steelworks.ops.platform.child.TaskProgress;
 import org.steelworks.ops.run.replay.RecordedRun;
 
-/** A question about a recorded run, which a control node has answered in a child process. */
+/** A query about a recorded run, which a control node executes in a child process. */
 public interface RunQuery<R> extends ChildTask<R> {
     /** The run's folder. */
     Path dir();
@@ -49,10 +49,10 @@ public interface RunQuery<R> extends ChildTask<R> {
     }
 
     /**
-     * Some samples of a step.
+     * One page of a step's samples.
      *
-     * @param total samples of the step
-     * @param lastStep of the run's ledger
+     * @param total the number of samples in the step
+     * @param lastStep the last step in the run's ledger
      */
     record Page(List<Sample> samples, int total, long lastStep) {}
 

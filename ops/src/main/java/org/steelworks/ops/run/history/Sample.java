@@ -10,13 +10,13 @@ import java.util.Map;
 import org.steelworks.data.shard.SourceFile;
 
 /**
- * A sample of a run, for people.
+ * A training sample, decoded for display.
  *
- * @param number its position in the run's order, from 0
- * @param block its position in the shard, from 0
- * @param sources the records that it was made of; empty where the shard does not say
- * @param skipped whether the run leaves it out
- * @param text its tokens decoded, or their ids where the run has no tokenizer
+ * @param number its 0-based position in the run's sample order
+ * @param block its 0-based position in the shard
+ * @param sources the input records that it came from; empty if the shard does not record them
+ * @param skipped whether the run skips it
+ * @param text its decoded tokens, or their ids if the run has no tokenizer
  */
 public record Sample(
         long number, Path shard, long block, List<SourceFile.Source> sources, boolean skipped, String text) {

@@ -9,36 +9,39 @@ import java.util.stream.IntStream;
 /** Finds values that stand out from their neighbours by far more than the usual noise. */
 public final class SpikeRule {
 
-    /** Steps before a value whose median is its usual level. Few, so that a falling curve hides no spike. */
+    /**
+     * The baseline is the median of this many preceding steps. The window is short, so that a falling curve hides no
+     * spike.
+     */
     private static final int LEVEL_STEPS = 5;
 
     /** Steps on each side of a value from which the noise is estimated. */
     private static final int NOISE_STEPS = 20;
 
-    /** In standard deviations. */
+    /** The spike threshold in standard deviations. */
     private static final double THRESHOLD = 5;
 
-    /** The same for the samples of a step that is known to be suspect. */
+    /** The outlier threshold, in standard deviations, for the samples of a step that is already suspect. */
     private static final double SAMPLE_THRESHOLD = 4;
 
     /** For normal noise, the median of the absolute values is this many standard deviations. */
     private static final double MEDIAN_DEVIATION = 0.6745;
 
     /**
-     * Consecutive steps that stand out are one spike.
+     * A spike, which may span consecutive steps.
      *
-     * @param step the first of them, from 1
-     * @param usual the level before it
+     * @param step its first step, 1-based
+     * @param usual the baseline before it
      */
     public record Spike(long step, double value, double usual) {}
 
     private SpikeRule() {}
 
     /**
-     * A value that is not finite is always a spike.
+     * Finds the spikes of a curve. A non-finite value always exceeds the threshold.
      *
-     * @param values by step, the first one at index 0
-     * @param minRise a smaller fraction of the usual level is no spike, however calm the curve is
+     * @param values one value per step, with step 1 at index 0
+     * @param minRise the minimum rise as a fraction of the baseline, however low the noise is
      */
     public static List<Spike> spikes(double[] values, double minRise) {
         List<Spike> spikes = new ArrayList<>();
@@ -48,7 +51,7 @@ public final class SpikeRule {
             double rise = values[i] - usual;
             boolean high = !Double.isFinite(values[i])
                     || (rise > minRise * Math.abs(usual) && rise > THRESHOLD * noise(values, i));
-            // a spike that is higher than the step before it has a cause of its own
+            // a further rise within a spike has its own cause, so it counts as a new spike
             if (high && (!inside || values[i] > values[i - 1])) {
                 spikes.add(new Spike(i + 1L, values[i], usual));
             }
@@ -57,7 +60,7 @@ public final class SpikeRule {
         return spikes;
     }
 
-    /** From the differences of neighbours, which a trend hardly changes. */
+    /** Estimates the noise's standard deviation from differences of adjacent values, which a trend barely affects. */
     private static double noise(double[] values, int at) {
         return median(IntStream.range(Math.max(1, at - NOISE_STEPS), Math.min(values.length, at + NOISE_STEPS))
                         .mapToDouble(i -> Math.abs(values[i] - values[i - 1])))
@@ -66,8 +69,8 @@ public final class SpikeRule {
     }
 
     /**
-     * The loss above which a sample stands out from those of a step. Where the worst one is far above their median, so is every sample
-     * that is at least half as far.
+     * Returns the loss above which a sample is an outlier within its step. If the worst sample is an outlier, so is
+     * every sample more than half as far above the median.
      */
     static double outlierLoss(double[] losses) {
         double median = median(Arrays.stream(losses));
@@ -80,7 +83,7 @@ public final class SpikeRule {
         return median + (worst <= far ? far : Math.min(worst / 2, Math.max(far, worst / 4)));
     }
 
-    /** Of the finite values; NaN where there is none. */
+    /** The median of the finite values, or NaN if there are none. */
     private static double median(DoubleStream values) {
         double[] sorted = values.filter(Double::isFinite).sorted().toArray();
         return sorted.length == 0 ? Double.NaN : (sorted[sorted.length / 2] + sorted[(sorted.length - 1) / 2]) / 2;

@@ -23,7 +23,7 @@ import org.steelworks.ops.run.replay.RecordedRun;
 import org.steelworks.ops.run.replay.Replay;
 import org.steelworks.ops.run.replay.StepReplay;
 
-/** The state of a run after a step, as files. Blocks on the disk, and for as long as a replay takes. */
+/** Writes the state of a run after a given step to files. Blocks on disk I/O and during any replay. */
 public final class StepFiles {
 
     /** Gives a new folder, which the caller deletes later. */
@@ -35,7 +35,7 @@ public final class StepFiles {
     private StepFiles() {}
 
     /**
-     * A folder that opens as the model of a step: the run's own checkpoint if it keeps one, and else a replay.
+     * Returns a folder with the model of a step: the run's checkpoint if it has one, otherwise the result of a replay.
      *
      * @param confined whether a reward program runs without the node's tokens
      */
@@ -71,7 +71,7 @@ public final class StepFiles {
         prefix(run, StepLedgerFile.FILE, step).copyTo(folder);
     }
 
-    /** An adapter's checkpoint looks for its base in the run around it first. */
+    /** Links the base model into the folder, because an adapter checkpoint looks in its enclosing run first. */
     private static void linkStart(RecordedRun run, Path folder) throws IOException {
         Files.createSymbolicLink(
                 folder.resolve(AdaptedModel.START), Path.of(run.spec().model().init()));

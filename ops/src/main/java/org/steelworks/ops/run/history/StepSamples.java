@@ -33,14 +33,14 @@ import org.steelworks.ops.run.files.RunTokenizer;
 import org.steelworks.ops.run.replay.RecordedRun;
 import org.steelworks.text.tokens.Tokenizer;
 
-/** The samples of a run's steps as text. Only reads; blocks on the disk. Not thread-safe. */
+/** Decodes the samples of a run's steps to text. Read-only, blocking and not thread-safe. */
 public final class StepSamples implements AutoCloseable {
 
     private final RecordedRun run;
     private final RunSpec.Training spec;
     private final SampleFinder finder;
     private final S3Copies copies = new S3Copies(S3Progress.NONE);
-    /** Null where the run has none. */
+    /** Null if the run has no tokenizer. */
     private final Tokenizer tokenizer;
 
     public StepSamples(RecordedRun run) throws IOException {

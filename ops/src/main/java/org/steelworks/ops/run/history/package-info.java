@@ -1,2 +1,2 @@
-/** Returns to any step of a run: its state, forks from it, the samples that it trained on, and how runs differ. */
+/** Inspects any past step of a run: restores its state, forks from it, shows its samples and compares runs. */
 package org.steelworks.ops.run.history;

@@ -5,7 +5,7 @@ import org.steelworks.core.hub.HubName;
 import org.steelworks.core.recipe.RecipeUse;
 import org.steelworks.core.s3.S3Url;
 
-/** One thing outside its recipe that a job uses. Paths are absolute. */
+/** An external resource that a job's recipe refers to. Paths are absolute. */
 public sealed interface Input {
     /** The recipe key that leads to it. */
     String key();

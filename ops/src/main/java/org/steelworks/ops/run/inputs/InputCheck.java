@@ -2,7 +2,7 @@ package org.steelworks.ops.run.inputs;
 
 import java.nio.file.Path;
 
-/** Judges the inputs of a job as {@link InputResolver} finds them. */
+/** Authorizes the inputs of a job as {@link InputResolver} finds them. */
 public interface InputCheck {
     /** Throws unless the job may use the input. */
     void require(Input input);

@@ -95,7 +95,7 @@ public final class InputResolver {
         return resolve(uses(text, name, folder));
     }
 
-    /** The same for a stored job, without the inputs that its run has copied into its folder. */
+    /** Resolves a stored job's inputs, except those that its run has copied into its folder. */
     public JobInputs resolveStored(String text, Path dir) {
         Set<String> replaced = KeptInputs.replacedKeys(text, dir);
         return resolve(uses(text, RunFolder.RECIPE, dir).stream()
@@ -149,7 +149,7 @@ public final class InputResolver {
                 .ifPresentOrElse(name -> add(new Input.HubModel(key, name)), () -> read(key, folder));
     }
 
-    /** What the recipe and its stages name themselves. */
+    /** Returns the direct references of the recipe and its stages. */
     public List<RecipeUse> uses(String text, String name, Path folder) {
         return RecipeUses.of(text, name, folder, this::parse);
     }
@@ -188,7 +188,7 @@ public final class InputResolver {
 
     /** The path itself, or the run of {@code RUN@STEP}. A step is replayed, so everything that the run names is checked. */
     private Path withoutStep(String key, Path path) {
-        // whether a folder exists is only revealed where the token may read
+        // reveal whether a folder exists only if the token may read it
         Optional<StepName> step = StepName.of(path).filter(name -> check.mayProbe(name.run()));
         step.ifPresent(name -> recordedRun(key, name.run(), false));
         return step.map(StepName::run).orElse(path);
@@ -217,7 +217,7 @@ public final class InputResolver {
             }
             if (Files.exists(run.resolve(RunFolder.RECIPE))
                     && KeptInputs.tokenizer(run).isPresent()) {
-                // the run has all that is looked for
+                // this run has all the required files, so stop searching upwards
                 break;
             }
         }
@@ -249,7 +249,10 @@ public final class InputResolver {
         }
     }
 
-    /** So does each checkpoint of a LoRA run. Until the first one is written, the run's recipe says which hub model that will be. */
+    /**
+     * Checks the base model of each LoRA checkpoint. Before the first checkpoint exists, checks the hub model in the
+     * run's recipe.
+     */
     private void checkpointBases(String key, Path path) {
         Path recipe = path.resolve(RunFolder.RECIPE);
         List<CheckpointFolder> checkpoints = checkpoints(key, path);
@@ -345,8 +348,8 @@ public final class InputResolver {
     }
 
     /**
-     * What the files of a run from a mirror lead to, apart from its recipe. The folder is moved after this check, so it may have no
-     * relative path that leaves it.
+     * Checks the references in a run restored from a mirror, except those in its recipe. The folder is moved after this
+     * check, so no relative path may point outside it.
      */
     public void restoredRun(String key, Path run) {
         for (Path copy : List.of(run.resolve(KeptInputs.START), run.resolve(KeptInputs.TOKENIZER))) {

@@ -1,6 +1,6 @@
 package org.steelworks.ops.run.inputs;
 
-/** A file cannot be followed to the files that it names. The message does not quote the file. */
+/** Thrown if a file's references to other files cannot be resolved. The message does not quote the file. */
 public final class InvalidInput extends RuntimeException {
     private final String hint;
 
@@ -9,7 +9,7 @@ public final class InvalidInput extends RuntimeException {
         this.hint = hint;
     }
 
-    /** What to do. */
+    /** The suggested remedy. */
     public String hint() {
         return hint;
     }

@@ -29,7 +29,7 @@ import org.steelworks.gpu.vector.KernelChoice;
 import org.steelworks.gpu.vector.PackedWeights;
 import org.steelworks.gpu.vector.VectorModel;
 
-/** Lets models of a run's shape but of one or two layers write answers, to see how long those of the run will take. */
+/** Estimates a run's generation time by benchmarking one- and two-layer versions of its model. */
 final class GenerationProbe {
     private static final int FEW = 4;
     private static final int MANY = 20;
@@ -53,7 +53,9 @@ final class GenerationProbe {
 
     private GenerationProbe() {}
 
-    /** Seconds for all answers to one prompt where none ends early; takes a few seconds itself. */
+    /**
+     * Estimates the seconds for all completions of one prompt, if none ends early. The measurement takes a few seconds.
+     */
     static double measure(RunSpec.Training run, Shape shape) {
         try (DeviceThread device = DeviceThread.start(
                 Placement.of(run.train().device()),
@@ -74,13 +76,13 @@ final class GenerationProbe {
         }
     }
 
-    /** Of one more token of each answer, half way through an answer. */
+    /** Measures the seconds of one decoding step for all completions of a prompt, at half the completion length. */
     private static double token(KernelLibrary library, RunSpec.Training run, int layers, int vocab) throws IOException {
         ParameterTable table = ParameterTable.of(run.model().spec().base().withSize(layers, vocab));
         boolean cuda = run.train().device() == TrainSpec.Device.CUDA;
         FlatVectors initial =
                 cuda ? TrainingRate.weights(table, run.train().precision()) : FlatVectors.initial(table, SEED);
-        // a GPU answers all prompts of a micro-batch at once
+        // a GPU generates for all prompts of a micro-batch at once
         int prompts = cuda ? run.train().microBatch() : 1;
         if (RolloutRule.usesCpuDecoder(table.spec(), run.train()) && KernelChoice.hasFma()) {
             PackedWeights packed = new PackedWeights(table, false);

@@ -6,17 +6,20 @@ import org.steelworks.core.spec.RunSpec;
 import org.steelworks.gpu.plan.TrafficPlan;
 
 /**
- * Where a run's workers are.
+ * The distribution of a run's workers over machines.
  *
- * @param workers in all
- * @param machines like this one
+ * @param workers the total number of workers
+ * @param machines the number of machines, each assumed to be like this one
  * @param lab whether the machines share this machine's CPUs, as those of {@code steel lab} do
  */
 public record Layout(int workers, int machines, boolean lab) {
     /** A machine's node, its media driver and the workers' polling threads use this part of a core. Measured in the lab. */
     private static final double BACKGROUND_CORES = 0.2;
 
-    /** The same with several machines, whose drivers also poll the network and whose nodes watch each other. */
+    /**
+     * The background load with several machines, whose drivers also poll the network and whose nodes monitor each
+     * other.
+     */
     private static final double NETWORK_BACKGROUND_CORES = 0.28;
 
     /** On a machine with less than a core, these threads wait for the CPU too. Measured with three lab machines on two cores. */
@@ -26,12 +29,12 @@ public record Layout(int workers, int machines, boolean lab) {
         return new Layout(workers, 1, false);
     }
 
-    /** Workers of the fullest machine. */
+    /** The largest number of workers on one machine. */
     public int perMachine() {
         return (workers + machines - 1) / machines;
     }
 
-    /** Another number of machines, each with as many workers. */
+    /** Scales to another number of machines, with the same workers per machine. */
     public Layout withMachines(int count) {
         return new Layout(perMachine() * count, count, lab);
     }
@@ -58,7 +61,7 @@ public record Layout(int workers, int machines, boolean lab) {
         return (int) Math.min(workers, run.train().leaves());
     }
 
-    /** What a step sends between the machines. */
+    /** The network traffic between machines in one step. */
     public TrafficPlan traffic(RunSpec.Training run) {
         int active = activeWorkers(run);
         return TrafficPlan.of(

@@ -32,9 +32,11 @@ import org.steelworks.gpu.train.TrainStep;
 import org.steelworks.ops.platform.machine.CudaDevices;
 import org.steelworks.ops.run.finetune.Workload;
 
-/** Trains models of a run's shape but of few layers for a few steps, on random tokens, to see how fast this machine is. */
+/**
+ * Estimates this machine's training speed by running a few steps of shallow versions of a run's model on random tokens.
+ */
 public final class PaceProbe {
-    /** Steps of a model. The first one warms up, and the median of the others counts. */
+    /** The steps per measurement. The first is a warm-up, and the result is the median of the rest. */
     private static final int STEPS = 4;
     /** One layer's time is a small difference of two measurements, so the deeper model has as many layers as are cheap. */
     private static final int MAX_LAYERS = 6;
@@ -48,20 +50,20 @@ public final class PaceProbe {
 
     private final RunSpec.Training run;
     private final Workload workload;
-    /** With the rows of all answers. */
+    /** The training spec, with batch sizes that count each completion as a row. */
     private final TrainSpec train;
 
     private final Shape shape;
     private final Times times;
-    /** For all answers to one prompt; 0 unless the run generates. */
+    /** The time for all completions of one prompt; 0 unless the run generates. */
     private final double generationSeconds;
 
-    /** Measures, which takes a few seconds and the memory of a few layers. */
+    /** Runs the measurement, which takes a few seconds and the memory of a few layers. */
     public PaceProbe(RunSpec.Training run, Workload workload) {
         this(run, workload, 1);
     }
 
-    /** @param workers that will compute side by side on this machine, and compete for its caches and memory bandwidth */
+    /** @param workers the number of workers that will share this machine's caches and memory bandwidth */
     public PaceProbe(RunSpec.Training run, Workload workload, int workers) {
         ObjectiveSpec objective = run.objective();
         this.run = run;
@@ -151,7 +153,7 @@ public final class PaceProbe {
     }
 
     /**
-     * What the run will take, if no generated answer ends early.
+     * Estimates the run's duration, assuming that no completion ends early.
      *
      * @param network null for one machine
      */

@@ -11,15 +11,15 @@ import org.steelworks.gpu.plan.TrainingFit;
 import org.steelworks.gpu.tensor.Placement;
 
 /**
- * The work and the memory of a run's busiest worker.
+ * The work and memory of a run's busiest worker.
  *
- * @param leaves that it computes in a step
+ * @param leaves the number of leaves that it computes per step
  * @param device null for a run on CPUs
  */
 public record WorkerNeeds(int leaves, MemoryPlan host, DevicePlan device) {
     /**
-     * @param length positions of the longest sequence
-     * @param deviceBytes memory of a GPU; 0 if it is unknown
+     * @param length the longest sequence length
+     * @param deviceBytes a GPU's memory, or 0 if unknown
      */
     public static WorkerNeeds of(RunSpec.Training run, int workers, int length, long deviceBytes) {
         ParameterTable table = ParameterTable.of(run.model().spec());
@@ -42,14 +42,14 @@ public record WorkerNeeds(int leaves, MemoryPlan host, DevicePlan device) {
         return new WorkerNeeds(leaves, device.sumsOnHost() ? host.withSumsOnHost(table, train, workers) : host, device);
     }
 
-    /** What any worker of the run needs of a GPU, with sequences of up to {@code length} positions. */
+    /** The GPU memory requirements of any worker of the run, for sequences of up to {@code length} tokens. */
     public static TrainingFit onGpu(RunSpec.Training run, int length) {
         ParameterTable table = ParameterTable.of(run.model().spec());
         int rows = SteelDecoder.headChunkRows(table.spec().vocabSize(), TrainSpec.Device.CUDA);
         return new TrainingFit(table, run.train(), length, run.objective(), rows);
     }
 
-    /** Whether the host adds leaves that a larger GPU would add itself. */
+    /** Whether leaf gradients are summed on the host because the GPU is too small. */
     public boolean offloadsSums() {
         return device != null && device.sumsOnHost() && leaves > 1;
     }

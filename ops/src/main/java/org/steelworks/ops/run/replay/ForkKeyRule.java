@@ -3,7 +3,10 @@ package org.steelworks.ops.run.replay;
 import java.util.List;
 import java.util.Set;
 
-/** Which recipe keys a fork may change. The others define the model, the order of the samples or the bits of a step. */
+/**
+ * Decides which recipe keys a fork may change. The other keys determine the model, the sample order or a step's
+ * numerics.
+ */
 public final class ForkKeyRule {
 
     /** For messages. */

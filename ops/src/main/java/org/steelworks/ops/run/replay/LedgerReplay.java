@@ -32,33 +32,33 @@ import org.steelworks.ops.run.data.RunData;
 import org.steelworks.ops.run.files.RunFolder;
 
 /**
- * Computes the steps of a run's folder again, on one device and without a cluster, and compares them with the run's
- * ledger. Changes nothing in the folder; the run may go on meanwhile.
+ * Recomputes a run's steps on one device, without a cluster, and compares them with the run's ledger. It does not
+ * modify the run folder, so the run may keep training.
  */
 public final class LedgerReplay {
 
     /**
-     * What was found of steps of one chapter.
+     * The verification result for steps of one chapter.
      *
-     * @param from first step compared
-     * @param to last step compared
-     * @param base step whose state the replay began with
-     * @param difference sentence with the first step in the range that differs, or null where all are equal
+     * @param from the first step compared
+     * @param to the last step compared
+     * @param base the step from whose state the replay started
+     * @param difference describes the first mismatch in the range, or null if all steps match
      */
     public record Verdict(long from, long to, long base, Reason difference) {}
 
     /**
-     * What a device says before it computes steps of a run again.
+     * The identity and fingerprint that a process reports before it replays steps.
      *
-     * @param identity of the run's recipe and of what its ledger has of these steps, as {@link #identity} gives it
-     * @param fingerprint what the bits depend on here
+     * @param identity the digest of the run's recipe and these steps' ledger records; see {@link #identity}
+     * @param fingerprint this machine's fingerprint
      */
     public record Sight(String identity, Fingerprint fingerprint) {}
 
     /**
-     * Where the replay of a part begins.
+     * The starting point of a part's replay.
      *
-     * @param fingerprint of the part's chapter, or null where nothing says it
+     * @param fingerprint the fingerprint of the part's chapter, or null if unknown
      */
     private record Start(ReplayPlan.Part part, Base base, Fingerprint fingerprint) {}
 
@@ -71,24 +71,25 @@ public final class LedgerReplay {
     }
 
     /**
-     * Verifies steps. Chapters whose workers computed other bits than this machine are passed over with a note where the range
-     * has others; so are steps that no kept checkpoint of their chapter leads to.
+     * Verifies a range of steps. Chapters with a different fingerprint from this machine's are skipped with a note,
+     * unless that applies to all of them. Steps that cannot be reached from a retained checkpoint of their chapter are
+     * skipped too.
      *
-     * @param dir folder of the run
-     * @param from first step to compare
-     * @param to last step to compare, or null for the newest in the ledger
-     * @throws NoSuchFileException where folder, recipe or ledger is missing
-     * @throws IllegalArgumentException where the ledger has no such range
-     * @return what was found, in order; empty where nothing could be computed again, which a note explains
+     * @param dir the run folder
+     * @param from the first step to compare
+     * @param to the last step to compare, or null for the newest in the ledger
+     * @return the verdicts in step order; empty if nothing could be recomputed, which a note explains
+     * @throws NoSuchFileException if the folder, recipe or ledger is missing
+     * @throws IllegalArgumentException if the ledger has no such range
      */
     public static List<Verdict> verify(Path dir, long from, Long to, Replay.Listener listener) throws IOException {
         return verify(dir, null, from, to, listener);
     }
 
     /**
-     * The same with the checkpoints of another folder.
+     * Verifies a range of steps with checkpoints from another folder.
      *
-     * @param checkpoints null for those that the run itself keeps
+     * @param checkpoints null for the run's own checkpoint folder
      */
     public static List<Verdict> verify(Path dir, Path checkpoints, long from, Long to, Replay.Listener listener)
             throws IOException {
@@ -98,12 +99,12 @@ public final class LedgerReplay {
         }
     }
 
-    /** The last step of a range whose end may be open; arguments and failures as of {@link #verify}. */
+    /** Resolves the last step of a possibly open-ended range. Arguments and exceptions are as for {@link #verify}. */
     public static long last(Path dir, long from, Long to) throws IOException {
         return last(dir, from, to, StepLedgerReader.lastStep(new DirectoryStore(RecordedRun.folder(dir)), ""));
     }
 
-    /** The folder in which a run keeps its checkpoints, which may not be there yet. */
+    /** Returns a run's checkpoint folder, which may not exist yet. */
     public static Path checkpoints(Path dir) throws IOException {
         try (RecordedRun run = RecordedRun.open(dir)) {
             return run.checkpoints();
@@ -111,9 +112,9 @@ public final class LedgerReplay {
     }
 
     /**
-     * A range cut into parts that can be verified apart from each other.
+     * Splits a range into parts that can be verified independently.
      *
-     * @param checkpoints folder of those that are kept, or null for the run's own
+     * @param checkpoints the checkpoint folder, or null for the run's own
      */
     public static List<ReplayPlan.Part> parts(Path dir, Path checkpoints, long from, long to) throws IOException {
         try (RecordedRun run = RecordedRun.open(dir, checkpoints, false)) {
@@ -125,7 +126,10 @@ public final class LedgerReplay {
         return ReplayPlan.cut(ReplayPlan.chapters(run.ledger().replayChapters(), from, to), run.kept());
     }
 
-    /** A digest of the run's recipe and of what the ledger says of these steps: whoever sees the same files has the same. */
+    /**
+     * A digest of the run's recipe and these steps' ledger records. It is equal on all machines that see the same
+     * files.
+     */
     public static String identity(Path dir, long from, long to) throws IOException {
         Path folder = RecordedRun.folder(dir);
         DigestStream all = new DigestStream();
@@ -140,7 +144,8 @@ public final class LedgerReplay {
     }
 
     /**
-     * What a device here would compute these steps with. Opens data and kernels, so that it fails where {@link #verify} would.
+     * Returns the identity and this machine's fingerprint for these steps. Opens the data and kernels, so it fails
+     * early if {@link #verify} could not.
      */
     public static Sight look(Path dir, Path checkpoints, long from, long to) throws IOException {
         String identity = identity(dir, from, to);
@@ -200,7 +205,7 @@ public final class LedgerReplay {
         }
     }
 
-    /** Parts with another fingerprint than this machine's are skipped, unless all have one. */
+    /** Skips parts whose fingerprint differs from this machine's, unless all of them differ. */
     private List<Verdict> replay(RunData data, List<Start> starts) throws IOException, InterruptedException {
         try (KernelLibrary library = KernelLibrary.open()) {
             List<Optional<String>> foreign = new ArrayList<>();
@@ -239,8 +244,9 @@ public final class LedgerReplay {
     }
 
     /**
-     * The newest usable checkpoint of the chapter before the part, or the run's beginning. Where a later chapter has let the
-     * checkpoint go that it began with, the part begins behind the oldest one that is kept; null where there is none.
+     * Starts from the chapter's newest usable checkpoint before the part, or from the initial weights. If a later
+     * chapter's opening checkpoint was deleted, the part is shortened to start after its oldest retained checkpoint.
+     * Returns null if there is none.
      */
     private Start start(ReplayPlan.Part part, String recipeDigest) throws IOException {
         Path checkpoints = run.checkpoints();
@@ -309,7 +315,9 @@ public final class LedgerReplay {
                         + " run's fingerprint");
     }
 
-    /** The first difference in the range, or null. Steps before the range are computed, and noted where they differ. */
+    /**
+     * Returns the first mismatch in the range, or null. A mismatch in the steps before the range only produces a note.
+     */
     private ReplayRule.Differs firstDifference(Replay replay, long from, long to)
             throws IOException, InterruptedException {
         long base = replay.step();

@@ -31,10 +31,7 @@ import org.steelworks.ops.run.files.RunFolder;
 import org.steelworks.ops.run.files.RunRecipes;
 import org.steelworks.ops.run.finetune.TuningRun;
 
-/**
- * A training run as its folder records it at one moment. The run may continue meanwhile. Only reads; blocks on the disk. Owned by one
- * thread at a time.
- */
+/** A read-only snapshot of a training run's folder. The run may keep training. Blocking, and not thread-safe. */
 public final class RecordedRun implements Closeable {
 
     private final Path dir;
@@ -44,7 +41,7 @@ public final class RecordedRun implements Closeable {
     private final RunSpec.Training spec;
     private final Path checkpoints;
     private final Arithmetic firstArithmetic;
-    /** The recipes from before forks, by the options that give them. */
+    /** Caches the recipes from before forks, keyed by the overrides that produce them. */
     private final Map<List<String>, Recipe> earlier = new HashMap<>();
 
     private RecordedRun(Path dir, Path checkpoints, StepLedgerReader ledger, boolean confined) throws IOException {
@@ -57,13 +54,13 @@ public final class RecordedRun implements Closeable {
         this.firstArithmetic = TuningRun.firstArithmetic(spec, dir);
     }
 
-    /** @throws NoSuchFileException where the folder, the recipe or the ledger is missing */
+    /** @throws NoSuchFileException if the folder, the recipe or the ledger is missing */
     public static RecordedRun open(Path dir) throws IOException {
         return open(dir, null, false);
     }
 
     /**
-     * @param checkpoints null for those that the run itself keeps
+     * @param checkpoints null for the run's own checkpoint folder
      * @param confined whether a reward program runs without the node's tokens
      */
     public static RecordedRun open(Path dir, Path checkpoints, boolean confined) throws IOException {
@@ -85,7 +82,7 @@ public final class RecordedRun implements Closeable {
         return folder;
     }
 
-    /** The recorded recipe with some keys set. The environment does not count. */
+    /** Reads the recorded recipe with the given overrides. Environment variables are ignored. */
     public Recipe read(List<String> options) throws IOException {
         Path file = dir.resolve(RunFolder.RECIPE);
         if (!Files.isRegularFile(file)) {
@@ -96,7 +93,7 @@ public final class RecordedRun implements Closeable {
         return RunRecipes.reader().withHub(new RecordedModels(confined)).read(file, new Overrides(options, Map.of()));
     }
 
-    /** A recipe's run with this run's rows and starting weights. */
+    /** Returns a recipe's spec with this run's tokenized rows and initial weights. */
     public RunSpec.Training prepared(Recipe of) throws IOException {
         return TuningRun.read(confined ? of.training().asConfined() : of.training(), dir);
     }
@@ -113,7 +110,7 @@ public final class RecordedRun implements Closeable {
         return RunData.open(spec, dir);
     }
 
-    /** Absolute. */
+    /** The absolute run folder. */
     public Path dir() {
         return dir;
     }
@@ -131,7 +128,7 @@ public final class RecordedRun implements Closeable {
         return recipe;
     }
 
-    /** The run of {@link #recipe}, with its rows. */
+    /** The prepared spec of {@link #recipe}. */
     public RunSpec.Training spec() {
         return spec;
     }
@@ -160,7 +157,7 @@ public final class RecordedRun implements Closeable {
         return earlier.getOrDefault(options, recipe);
     }
 
-    /** What a device needs to compute a step. */
+    /** The device setup for computing a step. */
     RunSetup setupOf(long step) throws IOException {
         return RunAssignment.of(
                         new RunId("replay"),
@@ -175,7 +172,7 @@ public final class RecordedRun implements Closeable {
                 .setup();
     }
 
-    /** The threads that computed a chapter. */
+    /** The thread count in a chapter's fingerprint, or else the recipe's. */
     int threads(Fingerprint fingerprint) {
         String said = fingerprint == null ? null : fingerprint.items().get(DeviceFacts.THREADS);
         return said == null ? spec.cluster().threadsPerWorker() : Integer.parseInt(said);
@@ -188,7 +185,7 @@ public final class RecordedRun implements Closeable {
                 : List.of();
     }
 
-    /** The complete ones among them. */
+    /** The complete checkpoints, oldest first. */
     List<ReplayPlan.Kept> kept() throws IOException {
         return listings().stream()
                 .filter(CheckpointCatalog.Listing::complete)
@@ -198,9 +195,9 @@ public final class RecordedRun implements Closeable {
     }
 
     /**
-     * Refuses a step that the ledger does not have.
+     * Throws if the ledger does not have the step.
      *
-     * @param first 0 where the state before the first step counts, else 1
+     * @param first 0 if the initial state is allowed, otherwise 1
      */
     public void requireStep(long step, long first) {
         if (step < first || step > ledger.lastStep()) {

@@ -34,12 +34,12 @@ import org.steelworks.ops.run.finetune.AnswerJudge;
  */
 public final class Replay implements AutoCloseable {
 
-    /** Told on the device thread, or before it starts on the caller's. */
+    /** Called on the device thread, or on the caller's thread before the device starts. */
     public interface Listener {
-        /** Something that a reader of the result must know. */
+        /** Receives a remark that is needed to interpret the result. */
         void note(String sentence);
 
-        /** {@code done} of the {@code total} steps to compute are computed. */
+        /** Reports that {@code done} of {@code total} steps are computed. */
         void computed(long done, long total);
     }
 
@@ -53,7 +53,7 @@ public final class Replay implements AutoCloseable {
     private long step;
     private long appliedSteps;
 
-    /** @param fingerprint of the chapter, which selects the arithmetic; null where it is not known */
+    /** @param fingerprint the chapter's fingerprint, which selects the arithmetic; null if unknown */
     Replay(KernelLibrary library, RecordedRun run, RunData data, Base base, Fingerprint fingerprint)
             throws IOException {
         this.library = library;
@@ -122,7 +122,7 @@ public final class Replay implements AutoCloseable {
         }
     }
 
-    /** The last step that the state has. */
+    /** The step that the current state follows. */
     public long step() {
         return step;
     }
@@ -131,7 +131,7 @@ public final class Replay implements AutoCloseable {
         return data;
     }
 
-    /** What the bits depend on here. */
+    /** This device's fingerprint. */
     public Fingerprint fingerprint() {
         return device.fingerprint();
     }

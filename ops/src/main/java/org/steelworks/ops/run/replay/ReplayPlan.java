@@ -5,15 +5,14 @@ import java.util.List;
 import org.steelworks.core.generation.Chapter;
 import org.steelworks.core.generation.Fingerprint;
 
-/** Where a range of steps is cut, so that its parts can be computed again one by one. */
+/** Splits a range of steps into parts that can be replayed independently. */
 public final class ReplayPlan {
     /**
-     * Steps that are all of one chapter.
+     * An inclusive range of steps within one chapter.
      *
-     * @param end last step that a checkpoint of the chapter may have
+     * @param end the last step at which a checkpoint belongs to the chapter
      */
     public record Part(Chapter chapter, long from, long to, long end) {
-        /** Steps in it. */
         public long steps() {
             return to - from + 1;
         }
@@ -24,7 +23,7 @@ public final class ReplayPlan {
 
     private ReplayPlan() {}
 
-    /** A range cut where chapters begin; of a chapter that another one superseded nothing is left. */
+    /** Splits a range at chapter boundaries. Superseded steps are excluded. */
     public static List<Part> chapters(List<Chapter> chapters, long from, long to) {
         List<Part> parts = new ArrayList<>();
         long end = Long.MAX_VALUE;
@@ -39,10 +38,10 @@ public final class ReplayPlan {
     }
 
     /**
-     * The same parts cut behind each checkpoint of their chapter: none needs what another one computes. Chapters have the
-     * fingerprint that their checkpoints say where the ledger does not know it.
+     * Splits the parts further after each checkpoint of their chapter, so that no part depends on another. A chapter
+     * without a fingerprint in the ledger gets that of its checkpoints.
      *
-     * @param kept oldest first
+     * @param kept the retained checkpoints, oldest first
      */
     public static List<Part> cut(List<Part> chapters, List<Kept> kept) {
         List<Part> parts = new ArrayList<>();
@@ -63,7 +62,7 @@ public final class ReplayPlan {
         return parts;
     }
 
-    /** That of a part's chapter. Where the ledger names none, that of the checkpoints counts. */
+    /** Returns the fingerprint of a part's chapter from the ledger, or else from the chapter's newest checkpoint. */
     static Fingerprint fingerprint(Part part, List<Kept> kept) {
         Fingerprint newest = part.chapter().fingerprint();
         for (Kept one : kept) {

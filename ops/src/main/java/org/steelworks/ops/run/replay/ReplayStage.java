@@ -5,11 +5,11 @@ import org.steelworks.core.spec.ObjectiveSpec;
 import org.steelworks.core.spec.TrainSpec;
 
 /**
- * Recorded steps that workers compute again, all with the same settings.
+ * Recorded steps that workers replay, all with the same settings.
  *
- * @param chapter that they belong to
- * @param train as it was then, but it ends with the stage
- * @param objective as it was then; null for plain text
+ * @param chapter the chapter of these steps
+ * @param train their training settings, with the step count set to the stage's last step
+ * @param objective their objective, or null for pretraining
  */
 public record ReplayStage(Chapter chapter, TrainSpec train, ObjectiveSpec objective) {
     public long lastStep() {

@@ -21,7 +21,7 @@ import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.protocol.RunSetup;
 import org.steelworks.gpu.state.StateSource;
 
-/** State of a run's beginning, or of one of its checkpoints, bucket by bucket. */
+/** Loads a run's initial state, or the state in one of its checkpoints, bucket by bucket. */
 public final class RunStateSource implements StateSource {
     private final RunSetup setup;
     private final ParameterTable table;

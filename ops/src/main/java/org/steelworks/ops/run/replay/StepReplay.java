@@ -31,10 +31,12 @@ import org.steelworks.ops.run.data.RunData;
 import org.steelworks.ops.run.files.FolderRecipe;
 import org.steelworks.ops.run.files.RunFolder;
 
-/** Rebuilds the state of a run after any step, from the checkpoint before it. Every replayed step must repeat the ledger. */
+/**
+ * Rebuilds the state of a run after any step, from the preceding checkpoint. Every replayed step must match the ledger.
+ */
 public final class StepReplay {
 
-    /** What is done with the state, on the device thread. */
+    /** A callback that uses the replayed state on the device thread. */
     @FunctionalInterface
     public interface Use<T> {
         T with(Replay replay) throws IOException, InterruptedException;
@@ -101,17 +103,19 @@ public final class StepReplay {
         return Optional.ofNullable(found.checkpoint());
     }
 
-    /** That of the workers which computed the step; empty if neither the ledger nor a checkpoint names it. */
+    /**
+     * The fingerprint of the workers that computed the step; empty if neither the ledger nor a checkpoint records it.
+     */
     public Optional<Fingerprint> fingerprint() throws IOException {
         Fingerprint known = ReplayPlan.fingerprint(part, run.kept());
-        // the line of a fork names the fingerprint of the steps before it
+        // a fork's ledger line records the fingerprint of the steps before it
         return Optional.ofNullable(known).or(() -> run.ledger().chapters().stream()
                 .filter(chapter -> chapter.step() > 0 && chapter.step() < part.end())
                 .findFirst()
                 .map(Chapter::fingerprint));
     }
 
-    /** The steps from the base on, cut where a fork changed the settings. */
+    /** The steps after the base, split wherever a fork changed the settings. */
     public List<ReplayStage> stages() throws IOException {
         long first =
                 base().map(checkpoint -> checkpoint.manifest().facts().step()).orElse(0L) + 1;
@@ -128,7 +132,7 @@ public final class StepReplay {
         return stages;
     }
 
-    /** Returns this machine's fingerprint. Refuses a machine that is known to compute other bits. */
+    /** Returns this machine's fingerprint. Throws if it is known to differ from the run's. */
     public Fingerprint requireThisMachine() throws IOException {
         Fingerprint wanted = fingerprint().orElse(null);
         RunSetup setup = run.setupOf(step).matching(wanted);
@@ -144,7 +148,7 @@ public final class StepReplay {
         }
     }
 
-    /** Refuses a run whose starting model is not what it was. */
+    /** Throws if the recipe digest has changed, for example because the initial model was modified. */
     public void requireSameStart(String digestNow) throws IOException {
         if (!digestNow.equals(digest)) {
             throw new IOException("the starting model or the validation data of " + run.dir()
@@ -201,7 +205,7 @@ public final class StepReplay {
         }
     }
 
-    /** Refuses to use a state whose replay differs from the ledger. */
+    /** Throws if a replayed step does not match the ledger. */
     public void requireRepeated(ReplayRule.Decision compared) throws IOException {
         if (compared instanceof ReplayRule.Differs differs) {
             throw new IOException(run.dir() + ": " + differs.reason() + ". The replay is not used. Steps up to "

@@ -7,14 +7,14 @@ import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
 
 /**
- * What came of computing a part of a run's steps again.
+ * The result of replaying one part of a run.
  *
- * @param from first step of the part
- * @param to last step of the part
- * @param base step whose state the replay began with, or null where the part was passed over, which a note explains
- * @param difference sentence with the first step that differs, or null
- * @param notes sentences that a reader of the verdict must know
- * @param cause the difference with its code, or null
+ * @param from the part's first step
+ * @param to the part's last step
+ * @param base the step from whose state the replay started, or null if the part was skipped, which a note explains
+ * @param difference describes the first mismatch, or null
+ * @param notes remarks needed to interpret the verdict
+ * @param cause the mismatch with its reason code, or null
  */
 public record VerifiedPart(long from, long to, Long base, String difference, List<String> notes, Reason cause) {
 
@@ -29,7 +29,7 @@ public record VerifiedPart(long from, long to, Long base, String difference, Lis
         }
     }
 
-    /** The verdict, a sentence. */
+    /** Describes the verdict in one sentence. */
     public Reason sentence() {
         if (base == null) {
             return ReasonCode.STEPS_SKIPPED.of(from, to);

@@ -14,24 +14,24 @@ import org.steelworks.gpu.kernel.DeviceFacts;
 import org.steelworks.ops.run.replay.ReplayPlan.Part;
 
 /**
- * Which parts of a range of steps are verified, and which process has which of the others. A process gets a part only where it
- * computes the part's bits. Behind the first difference nothing is of interest.
+ * Tracks the verified parts of a step range, and assigns the rest to processes with a matching fingerprint. Parts after
+ * the first mismatch are not needed.
  */
 public final class VerifyTracker {
     private final TreeMap<Long, Part> waiting = new TreeMap<>();
     private final Map<String, Part> working = new HashMap<>();
-    /** Steps of the part in work that are computed, by process. */
+    /** The number of steps that each process has computed of its current part. */
     private final Map<String, Long> computed = new HashMap<>();
 
     private final TreeMap<Long, VerifiedPart> verified = new TreeMap<>();
-    /** Numbers of the chapters of which something was computed again. */
+    /** The numbers of the chapters in which at least one part was replayed. */
     private final Set<Long> begun = new HashSet<>();
 
     private final long total;
 
     /**
-     * @param parts of the range
-     * @param had those that were verified before; others are forgotten
+     * @param parts the parts of the range
+     * @param had earlier verdicts; only successful ones that match a part are kept
      */
     public VerifyTracker(List<Part> parts, List<VerifiedPart> had) {
         total = parts.stream().mapToLong(Part::steps).sum();
@@ -49,7 +49,10 @@ public final class VerifyTracker {
         }
     }
 
-    /** Gives the first part that waits for such a process; empty where it has one, or none waits. */
+    /**
+     * Assigns the first waiting part that matches the fingerprint. Returns empty if the process is busy or no part
+     * matches.
+     */
     public Optional<Part> deal(String process, Fingerprint here) {
         if (working.containsKey(process)) {
             return Optional.empty();
@@ -64,7 +67,7 @@ public final class VerifyTracker {
         return next;
     }
 
-    /** Why such a process is of no use, a sentence: it computes other bits than all parts that are left; empty where it helps. */
+    /** Describes the mismatch if the fingerprint fits none of the remaining parts. Otherwise returns empty. */
     public Optional<String> useless(Fingerprint here) {
         boolean helps = working.values().stream()
                 .anyMatch(part -> difference(part, here).isEmpty());
@@ -93,19 +96,22 @@ public final class VerifyTracker {
         return parts.stream().filter(part -> part.from() < end).toList();
     }
 
-    /** What a process has in work. */
+    /** The part that is assigned to a process. */
     public Optional<Part> owed(String process) {
         return Optional.ofNullable(working.get(process));
     }
 
-    /** The process has computed so many steps of its part. */
+    /** Records how many steps of its part a process has computed. */
     public void computed(String process, long steps) {
         if (working.containsKey(process)) {
             computed.put(process, Math.min(steps, working.get(process).steps()));
         }
     }
 
-    /** Takes a verdict in; false where the process does not owe it: it was lost or is known. */
+    /**
+     * Records a verdict. Returns false if the part is not assigned to the process, as with a lost process or a
+     * duplicate.
+     */
     public boolean verified(String process, VerifiedPart verdict) {
         Part part = working.get(process);
         if (part == null || part.from() != verdict.from() || part.to() != verdict.to()) {
@@ -120,7 +126,7 @@ public final class VerifyTracker {
         return true;
     }
 
-    /** The process is gone: another one begins its part anew. */
+    /** Requeues the part of a lost process, which another process then restarts. */
     public void lost(String process) {
         Part part = working.remove(process);
         computed.remove(process);
@@ -130,8 +136,8 @@ public final class VerifyTracker {
     }
 
     /**
-     * No machine that is there now computes what waits, for this reason: chapters of which nothing was computed yet are passed
-     * over, where there are others. Of those, the machine that did will come back.
+     * Called when no available machine matches the waiting parts. Skips the chapters that have no replayed part,
+     * provided that some other chapter has one. A partly replayed chapter waits for its machine to return.
      */
     public void passOver(String reason) {
         for (Part part : List.copyOf(waiting.values())) {
@@ -151,12 +157,12 @@ public final class VerifyTracker {
         }
     }
 
-    /** Parts that nobody has and somebody should. */
+    /** The number of unassigned parts that are still needed. */
     public int waiting() {
         return wanted(waiting.values()).size();
     }
 
-    /** Whether the verdict is known: nothing before the first difference, or before the end, is left. */
+    /** Whether all parts up to the first mismatch, or up to the end, have a verdict. */
     public boolean decided() {
         return wanted(waiting.values()).isEmpty() && wanted(working.values()).isEmpty();
     }
@@ -168,7 +174,7 @@ public final class VerifyTracker {
                 .findFirst();
     }
 
-    /** Whether some part was computed again. */
+    /** Whether any part was replayed. */
     public boolean some() {
         return !begun.isEmpty();
     }
@@ -178,7 +184,7 @@ public final class VerifyTracker {
         return List.copyOf(verified.values());
     }
 
-    /** Steps that are computed again or passed over. */
+    /** The number of replayed or skipped steps. */
     public long done() {
         return verified.values().stream()
                         .mapToLong(part -> part.to() - part.from() + 1)

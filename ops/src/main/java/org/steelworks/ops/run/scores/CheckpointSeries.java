@@ -19,8 +19,8 @@ import org.steelworks.ops.run.files.RunEnd;
 import org.steelworks.ops.run.files.RunFolder;
 
 /**
- * The checkpoints of a run that are to be scored, as they appear. What was scored is in the run's {@code scores.jsonl}, so
- * that whoever begins anew goes on. Blocks on the disk; one thread.
+ * Yields a run's unscored checkpoints as they appear. Scores are stored in the run's {@code scores.jsonl}, so a new
+ * instance resumes where the last one stopped. Blocking, and not thread-safe.
  */
 public final class CheckpointSeries {
     private final Path run;
@@ -35,9 +35,9 @@ public final class CheckpointSeries {
     }
 
     /**
-     * The checkpoints of the run that an evaluation names.
+     * Creates the series for the run that an evaluation names as its model.
      *
-     * @throws NoSuchFileException where it names none
+     * @throws NoSuchFileException if the model is not a run folder
      */
     public static CheckpointSeries of(EvalSpec spec, Clock clock) throws NoSuchFileException {
         Path run = spec.model().toAbsolutePath().normalize();
@@ -51,7 +51,7 @@ public final class CheckpointSeries {
         return new CheckpointSeries(run, spec, clock);
     }
 
-    /** What to do now. */
+    /** Returns the next action: score a checkpoint, wait or end. */
     public NextCheckpoint next() throws IOException {
         Optional<String> end = RunEnd.why(run, clock.instant());
         List<Whole> whole = CheckpointLocation.whole(run);
@@ -77,12 +77,12 @@ public final class CheckpointSeries {
         return spec.withModel(run.resolve(CheckpointLocation.FOLDER).resolve(CheckpointFacts.folder(step)));
     }
 
-    /** It was scored, or cannot be: it does not come again, though its score may be in no file. */
+    /** Marks a checkpoint as scored or skipped. It is not returned again, even if no score was stored. */
     public void done(long step) throws IOException {
         CheckpointLocation.whole(run).stream().filter(one -> one.step() == step).forEach(done::add);
     }
 
-    /** Why a checkpoint that could not be scored is passed over, a sentence; empty where it is there and whole. */
+    /** Returns the reason to skip a checkpoint whose evaluation failed, or empty if it exists and is intact. */
     public Optional<String> passedOver(long step) throws IOException {
         if (CheckpointLocation.whole(run).stream().noneMatch(one -> one.step() == step)) {
             return Optional.of("the run deleted its checkpoint of step " + step

@@ -6,14 +6,16 @@ import org.steelworks.eval.run.PromptOptions;
 import org.steelworks.eval.task.EvalTask;
 import org.steelworks.eval.task.Style;
 
-/** Says how a task is asked, in the options of {@code steel eval}: equal texts, equal questions. */
+/**
+ * Describes a task's evaluation settings as {@code steel eval} options. Equal descriptions mean identical questions.
+ */
 final class EvalRequest {
     private EvalRequest() {}
 
     static String of(EvalSpec spec, EvalTask task) {
         StringBuilder text = new StringBuilder("--tasks ").append(task.key());
         if (task == EvalTask.PERPLEXITY || task.readsOwnFiles()) {
-            // any text may be measured, while an exam's questions are the same everywhere
+            // these tasks run on arbitrary data, whereas a benchmark's questions do not depend on their path
             text.append(" --data ").append(spec.data(task).toAbsolutePath().normalize());
         }
         if (spec.limit() != EvalSpec.ALL) {

@@ -1,17 +1,17 @@
 package org.steelworks.ops.run.scores;
 
-/** What whoever scores a run's checkpoints is to do. */
+/** The next action when scoring a run's checkpoints. */
 public sealed interface NextCheckpoint {
     /** Score the checkpoint of this step. */
     record Take(long step) implements NextCheckpoint {}
 
-    /** There is none yet: the run trains. */
+    /** No unscored checkpoint exists, but the run is still training. */
     record Wait() implements NextCheckpoint {}
 
     /**
-     * All are scored, and there will be no more.
+     * All checkpoints are scored, and the run has ended.
      *
-     * @param why the run makes no more of them
+     * @param why the reason that the run ended
      */
     record End(String why) implements NextCheckpoint {}
 }

@@ -4,16 +4,14 @@ import java.util.Collection;
 import java.util.Optional;
 import java.util.Set;
 
-/** Which checkpoint of a run is scored next: the oldest whole one that is not done. While the run trains there may be more. */
+/** Chooses the oldest complete checkpoint that is not done. If there is none, it waits as long as the run trains. */
 final class NextCheckpointRule {
     private NextCheckpointRule() {}
 
     /**
-     * Decides.
-     *
-     * @param whole steps of the checkpoints that are there
-     * @param done steps that were scored, or cannot be
-     * @param end why the run makes no more of them, as it was before these were listed; empty while it trains
+     * @param whole the steps of the complete checkpoints
+     * @param done the steps that were scored or skipped
+     * @param end why the run ended, read before the checkpoints were listed; empty while it trains
      */
     static NextCheckpoint decide(Collection<Long> whole, Set<Long> done, Optional<String> end) {
         Optional<Long> oldest =

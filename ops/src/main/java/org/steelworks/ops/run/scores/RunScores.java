@@ -18,9 +18,12 @@ import org.steelworks.ops.run.curves.RunPlots;
 import org.steelworks.ops.run.curves.TensorBoardFile;
 import org.steelworks.ops.run.files.RunFolder;
 
-/** Adds what a checkpoint scored to the curves of its run: {@code scores.jsonl}, TensorBoard, {@code plots}. */
+/** Adds a checkpoint's scores to its run's {@code scores.jsonl}, TensorBoard events and {@code plots}. */
 public final class RunScores {
-    /** A folder of its own: TensorBoard leaves a file for good once the folder has a newer one, and the run still writes. */
+    /**
+     * A separate folder, because TensorBoard stops reading a file once its folder has a newer one, and the run is still
+     * writing.
+     */
     private static final String TENSORBOARD = "tensorboard/eval";
 
     private static final Pattern CHECKPOINT = Pattern.compile("step-(\\d{8})");
@@ -28,9 +31,9 @@ public final class RunScores {
     private RunScores() {}
 
     /**
-     * Adds the scores of an evaluation where it was one of a run's checkpoint.
+     * Adds an evaluation's scores if its model is a run's checkpoint.
      *
-     * @return what a user should know: that they could not be added
+     * @return a warning for the user if the scores could not be added
      */
     public static Optional<String> add(EvalSpec spec, ScoreReport report, Clock clock) {
         Path model = Path.of(report.model()).toAbsolutePath().normalize();

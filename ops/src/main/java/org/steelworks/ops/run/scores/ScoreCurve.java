@@ -10,8 +10,8 @@ import org.steelworks.ops.run.curves.LineChart;
 /**
  * The scores of a task over a run's steps.
  *
- * @param task its name in the results
- * @param points one for each step, in the order of the steps; all were asked as the newest one
+ * @param task the task's name in the results
+ * @param points one per step, in step order, all with the evaluation settings of the newest score
  */
 public record ScoreCurve(String task, String metric, List<Score> points) {
     public ScoreCurve {
@@ -19,10 +19,10 @@ public record ScoreCurve(String task, String metric, List<Score> points) {
     }
 
     /**
-     * The curves of a run, in the order in which their tasks came. Of a step that was scored twice the newer score counts, and
-     * none of steps that a later chapter of the run has superseded.
+     * Builds one curve per task, in order of first appearance. If a step was scored twice, the newer score wins. Steps
+     * that a later chapter superseded are excluded.
      *
-     * @param scores in the order in which they came
+     * @param scores in chronological order
      */
     public static List<ScoreCurve> of(List<Score> scores) {
         Map<String, Score> newest = new LinkedHashMap<>();
@@ -41,7 +41,7 @@ public record ScoreCurve(String task, String metric, List<Score> points) {
         return curves;
     }
 
-    /** As a chart shows it. */
+    /** Converts the scores to a chart series. */
     public LineChart.Curve line(String title) {
         return new LineChart.Curve(
                 title,
@@ -50,9 +50,9 @@ public record ScoreCurve(String task, String metric, List<Score> points) {
                         .toList());
     }
 
-    /** Scores of checkpoints that still are a part of the run. */
+    /** Removes the scores of checkpoints that a later chapter superseded. */
     static List<Score> valid(List<Score> scores) {
-        // by chapter, the first step that was scored in it
+        // the first scored step of each chapter
         TreeMap<Long, Long> chapters = new TreeMap<>();
         scores.forEach(score -> chapters.merge(score.chapter(), score.step(), Math::min));
         return scores.stream()

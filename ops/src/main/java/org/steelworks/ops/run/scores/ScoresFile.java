@@ -21,19 +21,18 @@ import org.steelworks.core.io.Disk;
 import org.steelworks.ops.run.files.FileEnd;
 
 /**
- * {@code scores.jsonl} in a run's folder. It only grows, by a line for each new score, and may be read while it is written.
- * Lines that are torn or say something else do not count. Several processes may add to it.
+ * A run's append-only {@code scores.jsonl}, with one score per line. Partial or unrecognized lines are ignored. Several
+ * processes may read and append concurrently.
  */
 public final class ScoresFile {
-    /** Its name. */
     public static final String FILE = "scores.jsonl";
 
-    /** As much of its end as is read: about forty thousand scores. */
+    /** Only this many bytes at the end of the file are read: about 40,000 scores. */
     private static final int MOST_BYTES = 8 << 20;
 
     private ScoresFile() {}
 
-    /** The scores of a run in the order in which they came; none where there is no file. */
+    /** Returns a run's scores in chronological order, or none if the file does not exist. */
     public static List<Score> read(Path run) throws IOException {
         return FileEnd.lines(run.resolve(FILE), MOST_BYTES).stream()
                 .flatMap(line -> parse(line).stream())
@@ -59,11 +58,7 @@ public final class ScoresFile {
         }
     }
 
-    /**
-     * Adds those that the file does not have yet.
-     *
-     * @return these
-     */
+    /** Appends the scores that the file does not have yet, and returns them. */
     static List<Score> add(Path run, List<Score> scores) throws IOException {
         List<Score> known = read(run);
         List<Score> added = scores.stream()
@@ -84,7 +79,7 @@ public final class ScoresFile {
         return added;
     }
 
-    /** Whoever wrote before may have been killed in the middle of a line. */
+    /** An earlier writer may have been killed in the middle of a line. */
     private static boolean endsInALine(Path file) throws IOException {
         if (!Files.exists(file) || Files.size(file) == 0) {
             return true;

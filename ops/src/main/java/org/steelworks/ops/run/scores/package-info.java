@@ -1,2 +1,2 @@
-/** Scores of a run's checkpoints: which is to be scored next, the file that keeps the scores, and the curves that they make. */
+/** Scores of a run's checkpoints: choosing the next checkpoint, storing the scores and building their curves. */
 package org.steelworks.ops.run.scores;

@@ -8,60 +8,60 @@ import org.apache.pekko.util.ByteString;
 import org.steelworks.core.id.RunId;
 
 /**
- * Between the node that coordinates a run, which has its files, and nodes with workers of it. Small messages; bytes travel in
- * streams that the receiver paces. Whoever gets no answer asks again.
+ * File transfer between the node that coordinates a run and stores its files (the host) and the nodes that run its
+ * workers. Messages are small, and file contents travel in backpressured streams. Senders retry unanswered requests.
  */
 public final class CopyProtocol {
     private CopyProtocol() {}
 
-    /** What goes between nodes; bound to Jackson CBOR. */
+    /** A message between nodes, serialized with Jackson CBOR. */
     public interface Message {}
 
-    /** Folders of a run. */
+    /** The run folders that can be accessed. */
     public enum Place {
-        /** Its published checkpoints. */
+        /** The published checkpoints. */
         CHECKPOINTS,
-        /** The model that it begins with. */
+        /** The initial model. */
         INIT
     }
 
-    /** To the node that has the files. */
+    /** A request to the node that stores the files. */
     public sealed interface ToHost extends Message {}
 
     /**
-     * Which files are there.
+     * Lists the files in a folder.
      *
-     * @param folder within the place; empty: the place itself
+     * @param folder relative to {@code place}, or empty for its root
      */
     public record ListFiles(Place place, String folder, ActorRef<Listed> replyTo) implements ToHost {}
 
-    /** Send {@code length} bytes of a file from {@code offset} on, or as many as it has. */
+    /** Requests up to {@code length} bytes of a file, starting at {@code offset}. */
     public record Read(Place place, String file, long offset, long length, ActorRef<Content> replyTo)
             implements ToHost {}
 
     /**
-     * Keep a file as a member's part of a checkpoint that is being written.
+     * Uploads a member's part of a checkpoint that is being written.
      *
-     * @param file within the folder of checkpoints
+     * @param file relative to the checkpoint folder
      */
     public record Store(String file, long bytes, SourceRef<ByteString> content, ActorRef<Stored> replyTo)
             implements ToHost {}
 
-    /** @param failure why there is no list, or empty */
+    /** @param failure the error message, or empty on success */
     public record Listed(List<String> files, String failure) implements Message {}
 
     /**
      * The requested bytes of a file.
      *
-     * @param content null where it cannot be read
-     * @param failure why, or empty
+     * @param content null if the file cannot be read
+     * @param failure the error message, or empty on success
      */
     public record Content(long bytes, SourceRef<ByteString> content, String failure) implements Message {}
 
-    /** @param failure why the file is not on disk, or empty */
+    /** @param failure the error message, or empty if the file is on disk */
     public record Stored(String failure) implements Message {}
 
-    /** Who has the files of a run. */
+    /** The receptionist key of a run's file host. */
     public static ServiceKey<ToHost> key(RunId run) {
         return ServiceKey.create(ToHost.class, "files-of-" + run);
     }

@@ -14,8 +14,10 @@ import org.steelworks.checkpoint.format.ManifestText;
 import org.steelworks.core.io.Disk;
 
 /**
- * A node's copy of some buckets of a checkpoint: the manifest, and sparse files of full length. Workers open it like any checkpoint. They
- * check each bucket that they read, so a hole cannot pass for state. Any thread, but one fetch at a time.
+ * A node's copy of some buckets of a checkpoint: the manifest, and sparse files of full length. Workers open it like
+ * any checkpoint. They verify each bucket that they read, so a hole cannot be mistaken for state.
+ *
+ * <p>Thread-safe, but only one fetch may run at a time.
  */
 final class PartialCheckpoint {
     private final Path folder;
@@ -26,7 +28,7 @@ final class PartialCheckpoint {
         this.folder = folder;
     }
 
-    /** Lays out the files, and returns those of the wanted buckets that are missing. Blocks on the disk. */
+    /** Creates the sparse files, and returns the requested buckets that are still missing. Blocks on disk I/O. */
     synchronized List<BucketEntry> prepare(byte[] text, BitSet wanted) throws IOException {
         Path file = folder.resolve(Manifest.FILE);
         Manifest manifest = ManifestText.parse(text, file.toString());

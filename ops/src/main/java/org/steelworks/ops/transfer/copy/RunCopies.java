@@ -52,12 +52,12 @@ import org.steelworks.ops.transfer.copy.CopyProtocol.ToHost;
 import org.steelworks.ops.transfer.range.FileRanges;
 
 /**
- * What the workers of this node have of runs that another machine coordinates: the starting model and the buckets that they hold, copied
- * once for all workers, and the parts of checkpoints that they write, which go where the run's are. Any thread.
+ * This node's local files for runs that another machine coordinates. Downloads the initial model and the needed buckets
+ * once for all local workers, and uploads the checkpoint parts that they write. Thread-safe.
  */
 public final class RunCopies {
     private static final Duration ANSWER_WITHIN = Duration.ofSeconds(10);
-    /** Time without a byte after which a transfer has failed. A disk that flushes its cache may block writers for minutes. */
+    /** Idle timeout of a transfer. A disk that flushes its cache may block writers for minutes. */
     private static final Duration STALL = Duration.ofMinutes(10);
     /** Pekko needs a limit for an ask. This one only frees the reply address of an upload that {@link UploadWatchdog} ended. */
     private static final Duration LONGEST_ASK = Duration.ofDays(30);
@@ -69,12 +69,13 @@ public final class RunCopies {
     private final Map<Path, CompletionStage<Done>> underWay = new ConcurrentHashMap<>();
     private final Map<Path, PartialCheckpoint> partial = new ConcurrentHashMap<>();
     private final AtomicLong fetched = new AtomicLong();
-    /** Workers of this node that serve a run; with the last one its copies go. */
+    /** The local workers of each run. A run's copies are deleted when its last worker leaves. */
     private final Map<RunId, Set<WorkerId>> users = new HashMap<>();
 
     /**
-     * @param dir folder that is for copies alone
-     * @param inUse whether workers of the node's previous actor system still use its contents; otherwise they are deleted
+     * @param dir a folder reserved for the copies
+     * @param inUse whether workers of the node's previous actor system still use its contents; otherwise they are
+     *     deleted
      */
     public RunCopies(ActorSystem<?> system, Path dir, boolean inUse) throws IOException {
         this.system = system;
@@ -84,7 +85,7 @@ public final class RunCopies {
         }
     }
 
-    /** What a worker of this node is told of the run: folders of its own. */
+    /** Returns the setup with its paths replaced by this node's local folders. */
     public RunSetup local(RunSetup setup) {
         return new RunSetup(
                 setup.run(),
@@ -100,12 +101,12 @@ public final class RunCopies {
                 setup.arithmetic());
     }
 
-    /** A worker serves the run. */
+    /** Registers a worker as a user of the run's copies. */
     public synchronized void enters(RunId run, WorkerId worker) {
         users.computeIfAbsent(run, key -> new HashSet<>()).add(worker);
     }
 
-    /** A worker serves the run no longer. */
+    /** Unregisters a worker, and deletes the run's copies if it was the last one. */
     public synchronized void leaves(RunId run, WorkerId worker) {
         Set<WorkerId> left = users.getOrDefault(run, new HashSet<>());
         if (left.remove(worker) && left.isEmpty()) {
@@ -119,12 +120,12 @@ public final class RunCopies {
         }
     }
 
-    /** Whether this node has all that its workers read to enter a generation. */
+    /** Whether this node has every file that its workers need to enter a generation. */
     public boolean has(RunSetup setup, GenerationPlan plan) {
         return !lacksStart(setup, plan.base()) && !lacksBuckets(setup.run(), plan);
     }
 
-    /** Whether workers need the model that the run began with, wherever they go on from: its weights, or the tokenizer beside them. */
+    /** Whether workers need the initial model's weights or tokenizer even when they resume from a later state. */
     private static boolean needsStart(RunSetup setup) {
         return setup.needsStart()
                 || (setup.objective() != null && setup.objective().kind() == RunKind.GRPO);
@@ -146,7 +147,8 @@ public final class RunCopies {
     }
 
     /**
-     * Copies what is missing. Whoever asks meanwhile waits for the copy under way, which may be for an older plan: check {@link #has} again.
+     * Downloads the missing files. Concurrent callers share the download in progress, which may be for an older plan,
+     * so check {@link #has} again afterwards.
      *
      * @param node the name of this node
      */
@@ -161,7 +163,10 @@ public final class RunCopies {
         return start.thenCombine(buckets, (one, other) -> one);
     }
 
-    /** Copies only the starting model, unless it is here. Its host may be so new that this node has not heard of it yet. */
+    /**
+     * Downloads only the initial model, unless it is present. Retries the lookup, because a new host may not be listed
+     * on this node yet.
+     */
     public CompletionStage<Path> fetchModel(RunId run) {
         return once(init(run), to -> Patterns.retry(() -> host(run), LOOKUPS, Duration.ofSeconds(1), system)
                         .thenCompose(found -> Files.isDirectory(to)
@@ -175,7 +180,10 @@ public final class RunCopies {
                 to, folder -> copy.apply(folder).whenComplete((done, failure) -> forget(folder)));
     }
 
-    /** Later, so that a copy that ends at once does not end within its own beginning. */
+    /**
+     * Removes the entry asynchronously, because a copy that completes immediately is still inside
+     * {@code computeIfAbsent}.
+     */
     private void forget(Path folder) {
         system.executionContext().execute(() -> underWay.remove(folder));
     }
@@ -258,7 +266,7 @@ public final class RunCopies {
         return fetched.get();
     }
 
-    /** Brings a worker's part of a checkpoint to the others; it stays here where that fails. */
+    /** Uploads a worker's part of a checkpoint to the host. The local file is deleted only on success. */
     public CompletionStage<Done> send(WorkerProtocol.Saved saved) {
         String name = CheckpointFacts.temporaryFolder(saved.step()) + "/" + saved.file();
         Path file = checkpoints(saved.run()).resolve(name);

@@ -29,20 +29,19 @@ import org.steelworks.ops.transfer.copy.CopyProtocol.ToHost;
 import org.steelworks.ops.transfer.range.FileRanges;
 
 /**
- * Gives the files of one run to nodes that have workers of it, and keeps their parts of checkpoints where the run's are. Looks
- * into folders: spawn on the blocking dispatcher.
+ * Serves a run's files to the nodes that run its workers, and stores the checkpoint parts that they upload. Does file
+ * I/O, so spawn it on the blocking dispatcher.
  */
 public final class RunFilesHost extends AbstractBehavior<RunFilesHost.Command> {
 
     private static final String UNFINISHED = ".part";
 
-    /** Messages. */
     public sealed interface Command {}
 
     private record Asked(ToHost message) implements Command {}
 
     private final Path checkpoints;
-    /** Null where the run begins with weights of its seed. */
+    /** Null if the run starts from random weights. */
     private final Path init;
 
     /** @param init folder of the initial model, or empty */

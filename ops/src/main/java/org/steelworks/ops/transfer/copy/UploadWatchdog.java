@@ -9,7 +9,7 @@ import java.util.function.Function;
 import org.apache.pekko.stream.javadsl.Source;
 import org.apache.pekko.util.ByteString;
 
-/** Ends an upload that has stopped moving. An upload that moves may take any time. */
+/** Fails an upload that has stalled. An upload that makes progress has no time limit. */
 final class UploadWatchdog {
     /** The receiver's disk may be this many times slower than the link, and all bytes may still be in its page cache. */
     private static final int SYNC_FACTOR = 10;
@@ -17,10 +17,10 @@ final class UploadWatchdog {
     private UploadWatchdog() {}
 
     /**
-     * The receiver's answer to an upload. Fails when the receiver takes no bytes for {@code stall}, or does not answer after
-     * the last byte within {@code stall} plus ten times the duration of the transfer.
+     * Runs an upload and returns the receiver's reply. Fails if the receiver accepts no bytes for {@code stall}. Also
+     * fails if, after the last byte, no reply arrives within {@code stall} plus ten times the duration of the transfer.
      *
-     * @param send runs the source that it is given
+     * @param send runs the given source
      */
     static <T> CompletionStage<T> upload(
             Source<ByteString, ?> bytes, Duration stall, Function<Source<ByteString, ?>, CompletionStage<T>> send) {

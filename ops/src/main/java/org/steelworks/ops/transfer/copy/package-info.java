@@ -1,2 +1,2 @@
-/** Files of a run for workers on machines that share no folder with its coordinator. */
+/** Copies a run's files to and from machines that share no file system with its coordinator. */
 package org.steelworks.ops.transfer.copy;

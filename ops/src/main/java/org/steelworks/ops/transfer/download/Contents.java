@@ -10,7 +10,7 @@ import org.apache.commons.io.IOUtils;
 import org.steelworks.checkpoint.huggingface.ExportFile;
 import org.steelworks.core.digest.DigestStream;
 
-/** Collects the files of an archive, the open files that they are read from, and what identifies their bytes. */
+/** Collects an archive's files, the open sources that back them, and a version hash of their contents. */
 final class Contents implements Closeable {
     private final List<ExportFile> files = new ArrayList<>();
     private final List<String> notes = new ArrayList<>();
@@ -43,7 +43,7 @@ final class Contents implements Closeable {
         return List.copyOf(notes);
     }
 
-    /** No file can be added after this. */
+    /** Finishes the version hash. No file can be added afterwards. */
     String version() {
         return version.digest().hex();
     }

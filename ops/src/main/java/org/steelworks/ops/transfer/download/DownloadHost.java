@@ -24,14 +24,14 @@ public final class DownloadHost {
 
     private DownloadHost() {}
 
-    /** The cluster's host, wherever it runs. */
+    /** Returns a proxy to the cluster singleton. */
     public static ActorRef<Command> singleton(ActorSystem<?> system) {
         return ClusterSingleton.get(system)
                 .init(SingletonActor.of(create(), "download-host")
                         .withSettings(ClusterSingletonSettings.create(system).withRole("control")));
     }
 
-    /** A host of this node's files. */
+    /** Creates a host that serves this node's files. */
     public static Behavior<Command> create() {
         return Behaviors.setup(context -> {
             Downloads downloads = new Downloads(ChildTasks.of(context.getSystem()));

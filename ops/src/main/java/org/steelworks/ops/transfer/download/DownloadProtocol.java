@@ -13,7 +13,7 @@ public final class DownloadProtocol {
 
     private DownloadProtocol() {}
 
-    /** To the host. */
+    /** A request to the host. */
     public sealed interface Command extends JobMessage {}
 
     /**
@@ -28,7 +28,7 @@ public final class DownloadProtocol {
     /** Reads the block that starts at {@code offset} of an open archive. */
     public record Read(String version, long offset, ActorRef<Answer> replyTo) implements Command {}
 
-    /** From the host. */
+    /** A reply from the host. */
     public sealed interface Answer extends JobMessage {}
 
     /**
@@ -46,7 +46,7 @@ public final class DownloadProtocol {
     @SuppressWarnings("ArrayRecordComponent")
     public record Block(byte[] bytes, String checksum) implements Answer {}
 
-    /** Why there is no archive or block, and what to do. */
+    /** A failed request, with its cause and a remedy. */
     public record Refused(Cause cause, String reason, String hint) implements Answer {}
 
     /** Kinds of refusals. */

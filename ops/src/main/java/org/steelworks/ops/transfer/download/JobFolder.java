@@ -49,7 +49,7 @@ record JobFolder(Path root) {
         return files;
     }
 
-    /** The names in a folder, sorted; none where a running job has just deleted it. */
+    /** Returns the sorted names in a folder, or none if a running job has just deleted it. */
     static List<String> names(Path folder) throws IOException {
         try {
             return new DirectoryStore(folder).list("");

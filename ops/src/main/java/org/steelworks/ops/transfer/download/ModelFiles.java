@@ -30,12 +30,12 @@ import org.steelworks.ops.run.files.RunTokenizer;
 /**
  * The export of a run's newest checkpoint.
  *
- * @param title of the model card
+ * @param title the model card's title
  * @param damaged see {@link DamagedCheckpoints#faults}
- * @param confined whether a lost base model is fetched without the node's hub token
+ * @param confined whether a missing base model is fetched without the node's hub token
  */
 record ModelFiles(String title, DType dtype, Map<String, String> damaged, boolean confined) {
-    /** Adds the export under the folder {@code into}; adds nothing where the run has no checkpoint. */
+    /** Adds the export under the folder {@code into}. Adds nothing if the run has no checkpoint. */
     void addTo(Contents contents, String into, JobFolder run) throws IOException {
         Path checkpoints = run.configured("/checkpoint/dir", CheckpointLocation.FOLDER);
         run.resolve(StepLedgerFile.FILE);

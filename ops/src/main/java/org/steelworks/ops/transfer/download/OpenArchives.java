@@ -18,7 +18,7 @@ import org.steelworks.core.id.JobId;
 final class OpenArchives {
     static final int MOST = 8;
     static final Duration KEPT = Duration.ofMinutes(5);
-    /** An archive that was unused for so long gives way to a new one. */
+    /** An archive that has been unused this long may be evicted for a new one. */
     static final Duration IDLE = Duration.ofSeconds(10);
 
     private static final Logger LOG = LoggerFactory.getLogger(OpenArchives.class);
@@ -35,7 +35,7 @@ final class OpenArchives {
         this.nanoTime = nanoTime;
     }
 
-    /** Takes over an archive. Returns false, and closes it, where too many others are in use. */
+    /** Takes ownership of an archive. Closes it and returns false if too many others are in use. */
     boolean add(JobId job, Archive archive) {
         String version = archive.facts().version();
         if (use(version) == null && isFull()) {
@@ -55,7 +55,7 @@ final class OpenArchives {
         return closed || open.size() >= MOST;
     }
 
-    /** Null where that version is not open. */
+    /** Returns the archive and marks it as used, or returns null if that version is not open. */
     synchronized Archive use(String version) {
         Held held = open.remove(version);
         if (held == null) {
@@ -65,7 +65,7 @@ final class OpenArchives {
         return held.archive();
     }
 
-    /** Null where that version is not open, or belongs to another job. */
+    /** Returns null if that version is not open or belongs to another job. */
     synchronized Archive use(JobId job, String version) {
         Held held = open.get(version);
         return held != null && held.job().equals(job) ? use(version) : null;

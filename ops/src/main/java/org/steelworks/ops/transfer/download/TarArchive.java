@@ -10,7 +10,7 @@ import org.apache.commons.compress.archivers.tar.TarArchiveOutputStream;
 import org.steelworks.checkpoint.huggingface.ExportFile;
 import org.steelworks.ops.transfer.download.DownloadProtocol.Opened;
 
-/** A tar archive of which any block can be computed from its files. Thread-safe. */
+/** A random-access tar archive whose blocks are computed on demand from its files. Thread-safe. */
 final class TarArchive implements Archive {
     private static final int RECORD = 512;
     /** 2000-01-01. Every node must produce the same bytes, and GNU tar warns about the time 0. */
@@ -22,7 +22,7 @@ final class TarArchive implements Archive {
     private final Contents contents;
     private final Opened facts;
 
-    /** Takes over the contents, and closes them when it is closed. */
+    /** Takes ownership of the contents. */
     TarArchive(Contents contents) throws IOException {
         this.contents = contents;
         long at = 0;

@@ -23,7 +23,7 @@ import org.steelworks.ops.transfer.mirror.MirrorIndex.Block;
 import org.steelworks.ops.transfer.mirror.MirrorIndex.StoredCheckpoint;
 import org.steelworks.ops.transfer.mirror.MirrorIndex.StoredFile;
 
-/** Uploads what differs from an index into the folder of its next revision. Symbolic links are refused. */
+/** Uploads the files that differ from an index into the folder of its next revision. Symbolic links are rejected. */
 final class FileUploads {
     static final int BLOCK_BYTES = 1 << 20;
 

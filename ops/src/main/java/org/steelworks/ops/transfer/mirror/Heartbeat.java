@@ -18,8 +18,8 @@ import org.steelworks.core.s3.S3Url;
 import org.steelworks.ops.remote.s3.S3Object;
 
 /**
- * An object that a writer keeps changing. It stops a second run from taking the mirror of a live one by mistake. The mirror's integrity
- * does not depend on it, and no clocks are compared.
+ * An S3 object that the mirror's writer rewrites periodically. It keeps a second run from taking over a live run's
+ * mirror by mistake. The mirror's integrity does not depend on it, and no clocks are compared.
  */
 final class Heartbeat implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Heartbeat.class);

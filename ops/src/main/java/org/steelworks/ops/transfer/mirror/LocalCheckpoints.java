@@ -27,7 +27,7 @@ import org.steelworks.checkpoint.format.Manifest;
 import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.core.io.Disk;
 
-/** The checkpoints of a run that may publish and delete them at any time. For one thread. */
+/** Reads the local checkpoints of a run that may publish and delete them concurrently. Not thread-safe. */
 final class LocalCheckpoints {
     private static final Logger LOG = LoggerFactory.getLogger(LocalCheckpoints.class);
     private static final Pattern PUBLISHED = Pattern.compile("step-([0-9]{8})");
@@ -118,7 +118,7 @@ final class LocalCheckpoints {
         }
     }
 
-    /** What is wrong with a checkpoint after a step, if {@link #verified} has refused one. */
+    /** The fault of any checkpoint after the step that {@link #verified} has rejected. */
     Optional<String> faultAfter(long step) {
         return faults.keySet().stream()
                 .filter(stamp -> stamp.step() > step)

@@ -23,7 +23,7 @@ final class LogFiles {
 
     private LogFiles() {}
 
-    /** The bytes of the whole lines in each of {@link MirrorNames#LOGS} that exists. */
+    /** The length in bytes, up to the last complete line, of each existing file in {@link MirrorNames#LOGS}. */
     static Map<String, Long> lengths(Path dir) throws IOException {
         Map<String, Long> lengths = new LinkedHashMap<>();
         for (String name : MirrorNames.LOGS) {

@@ -3,7 +3,7 @@ package org.steelworks.ops.transfer.mirror;
 import java.io.IOException;
 import org.steelworks.core.s3.S3Url;
 
-/** The mirror is not this run's to write. Trying again does not help. */
+/** Thrown if this run may not write to the mirror. Retrying does not help. */
 public final class MirrorConflict extends IOException {
     private static final long serialVersionUID = 1L;
 

@@ -16,11 +16,11 @@ import org.steelworks.checkpoint.catalog.CheckpointLocation;
 import org.steelworks.checkpoint.format.CheckpointFacts;
 
 /**
- * The content of {@code mirror.json}: who writes the mirror, and which objects make up the run. The constructors refuse what is not
- * safe to restore.
+ * The content of {@code mirror.json}: the mirror's writer, and the objects that make up the run. The constructors
+ * reject entries that are unsafe to restore.
  *
- * @param revision counts the writes of the index
- * @param chapters the steps that the ledger's chapters began after
+ * @param revision incremented with each write of the index
+ * @param chapters the opening steps of the ledger's chapters
  * @param checkpoints oldest first
  */
 record MirrorIndex(
@@ -34,10 +34,10 @@ record MirrorIndex(
     private static final Pattern REVISION = Pattern.compile("r([0-9]{8,18})/");
 
     /**
-     * One start of a run.
+     * The mirror's writer: one start of a run.
      *
      * @param owner the id in the folder's {@link MirrorMark}
-     * @param id differs for each start
+     * @param id unique to each start
      * @param fence the fencing number of its scheduler
      */
     record Writer(UUID owner, UUID id, long fence, String node, String dir) {
@@ -53,7 +53,7 @@ record MirrorIndex(
     /** One object with a range of a file. */
     record Block(long revision, long bytes, String sha256) {}
 
-    /** A file in a folder has one block. */
+    /** A mirrored file. Files in subfolders consist of a single block. */
     record StoredFile(String name, long modifiedMs, List<Block> blocks) {
         StoredFile {
             blocks = List.copyOf(blocks);
@@ -78,8 +78,8 @@ record MirrorIndex(
     /**
      * A checkpoint, whose own manifest lists its files and their checksums.
      *
-     * @param bytes of all its files
-     * @param manifest the SHA-256 of that file
+     * @param bytes the total size of its files
+     * @param manifest the manifest's SHA-256
      */
     record StoredCheckpoint(long step, boolean timed, long revision, long bytes, String manifest) {
         String key() {
@@ -96,7 +96,7 @@ record MirrorIndex(
                 .toList();
     }
 
-    /** What precedes the first index. */
+    /** Revision 0, the state before the first index is written. */
     static MirrorIndex empty(Writer writer) {
         return new MirrorIndex(FORMAT, 0, writer, List.of(), List.of(), List.of());
     }
@@ -105,7 +105,7 @@ record MirrorIndex(
         return String.format(Locale.ROOT, "r%08d", revision);
     }
 
-    /** Empty for a key that no mirror wrote here. */
+    /** Returns the revision in an object key, or empty if the key is not in a revision folder. */
     static Optional<Long> revisionOf(String key) {
         Matcher found = REVISION.matcher(key);
         return found.lookingAt() ? Optional.of(Long.parseLong(found.group(1))) : Optional.empty();
@@ -140,7 +140,7 @@ record MirrorIndex(
         return keys;
     }
 
-    /** The one of {@link #keys} that would list an object. */
+    /** Maps an object key to its form in {@link #keys}: the folder for a checkpoint file, otherwise the key itself. */
     static String entryOf(String key) {
         return key.startsWith("/" + CheckpointLocation.FOLDER + "/", key.indexOf('/'))
                 ? key.substring(0, key.lastIndexOf('/'))

@@ -12,7 +12,8 @@ import org.steelworks.checkpoint.store.AtomicPublish;
 import org.steelworks.checkpoint.store.DirectoryStore;
 
 /**
- * The file by which a mirror knows its run folder, also after the folder has moved or a standby has taken over.
+ * A file that identifies a run folder as its mirror's owner, even after the folder has moved or a standby has taken
+ * over.
  *
  * @param source null unless the folder was restored
  */

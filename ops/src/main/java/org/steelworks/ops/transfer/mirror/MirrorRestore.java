@@ -28,22 +28,23 @@ import org.steelworks.ops.transfer.mirror.MirrorIndex.StoredCheckpoint;
 import org.steelworks.ops.transfer.mirror.MirrorIndex.StoredFile;
 
 /**
- * Makes a run folder from a mirror. Everything is verified in a temporary folder, and the ledger is moved into place last, so an
- * interrupted restore leaves no run and may be repeated. The run takes the mirror over only when it starts. Blocks.
+ * Restores a run folder from a mirror. Everything is verified in a staging folder, and the ledger is moved into place
+ * last. An interrupted restore therefore leaves no run, and can be repeated. The run takes ownership of the mirror only
+ * when it starts. Blocking.
  */
 public final class MirrorRestore implements AutoCloseable {
     private static final String STAGING = "restore.tmp";
-    /** A run without a reachable mirror starts after so many attempts. */
+    /** The connection attempts before a run starts without its unreachable mirror. */
     private static final int PROBE_ATTEMPTS = 3;
 
-    /** Follows a restore, and may refuse it by throwing. */
+    /** Observes a restore, and may abort it by throwing. */
     public interface Listener {
         void progress(Reason progress);
 
-        /** The temporary folder has the recipe and nothing large yet. */
+        /** Called when the recipe is staged, before any large download. */
         default void checkRecipe(Path staged) throws IOException {}
 
-        /** The temporary folder has the whole run. */
+        /** Called when the whole run is staged. */
         default void checkRun(Path staged) throws IOException {}
     }
 
@@ -64,7 +65,10 @@ public final class MirrorRestore implements AutoCloseable {
                 : mirror.checkpoints().resolve(STAGING);
     }
 
-    /** Whether the storage answers. A wrong key, a missing bucket and an unfinished restore without an answer are failures. */
+    /**
+     * Whether the storage is reachable. Throws for wrong credentials, a missing bucket, or unreachable storage during
+     * an unfinished restore.
+     */
     public boolean isReachable() throws IOException {
         try (S3Storage probe = S3Storage.open(settings.withAttempts(Math.min(PROBE_ATTEMPTS, settings.attempts())))) {
             new MirrorStore(probe, mirror.url()).read();
@@ -77,7 +81,7 @@ public final class MirrorRestore implements AutoCloseable {
         }
     }
 
-    /** Refuses a mirror that a new run cannot take. */
+    /** Throws if the mirror already holds a run's checkpoint. */
     public void requireUnused() throws IOException {
         Optional<MirrorIndex> used = index().filter(index -> index.newestStep() > 0);
         if (used.isPresent()) {
@@ -85,7 +89,9 @@ public final class MirrorRestore implements AutoCloseable {
         }
     }
 
-    /** Refuses a mirror whose run is alive. It waits for several heartbeats if that run did not end in order. */
+    /**
+     * Throws if another live run owns the mirror. Waits for several heartbeats if that run did not shut down cleanly.
+     */
     public void requireIdle(Listener listener) throws IOException {
         Optional<MirrorIndex.Writer> writer = index().map(MirrorIndex::writer);
         if (writer.isPresent()
@@ -138,7 +144,10 @@ public final class MirrorRestore implements AutoCloseable {
         return index.file(name).orElseThrow(() -> new FormatException("it has no " + name));
     }
 
-    /** Deletes what an interrupted restore has moved into place or has fetched of another revision. Other files are never replaced. */
+    /**
+     * Deletes files that an interrupted restore installed, or downloaded from another revision. Other files are never
+     * replaced.
+     */
     private void prepare(MirrorIndex index) throws IOException {
         boolean wasInstalling = Files.exists(staged.resolve(MirrorNames.LEDGER))
                 && !KeptInputs.hasBegun(mirror.dir())

@@ -11,8 +11,8 @@ import org.steelworks.ops.transfer.mirror.MirrorIndex.StoredCheckpoint;
 import org.steelworks.ops.transfer.mirror.MirrorIndex.StoredFile;
 
 /**
- * Decides what stays in a mirror. The folder alone cannot tell: a restored one lacks the older checkpoints, and a standby may take over
- * before it has copied everything.
+ * Decides which files and checkpoints a mirror keeps. It cannot simply follow the local folder: a restored folder lacks
+ * the older checkpoints, and a standby may take over before it has copied everything.
  */
 final class MirrorRetentionRule {
     private MirrorRetentionRule() {}

@@ -73,7 +73,7 @@ record MirrorStore(S3Storage storage, S3Url url) {
             if (e.kind() != S3Failure.Kind.CHANGED) {
                 throw e;
             }
-            // a server that refuses a condition which holds must not cause endless attempts
+            // avoid endless retries if the server rejects a precondition that actually holds
             Optional<Version> now = read();
             if (Objects.equals(before.etag(), now.map(Version::etag).orElse(null))) {
                 throw e;

@@ -28,7 +28,7 @@ import org.steelworks.ops.transfer.mirror.MirrorIndex.StoredCheckpoint;
 import org.steelworks.ops.transfer.mirror.MirrorIndex.StoredFile;
 import org.steelworks.ops.transfer.mirror.MirrorStore.Version;
 
-/** Brings a mirror up to date with a run folder whose lock this process holds. Blocks; for one thread. */
+/** Syncs a mirror with a run folder whose lock this process holds. Blocking, and not thread-safe. */
 public final class MirrorWriter implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(MirrorWriter.class);
 
@@ -64,9 +64,9 @@ public final class MirrorWriter implements AutoCloseable {
     }
 
     /**
-     * Uploads all that the mirror lacks, the newest checkpoint first. It may be repeated after a failure.
+     * Uploads everything that the mirror lacks, newest checkpoint first. May be repeated after a failure.
      *
-     * @param mirrored is given the step of each checkpoint that has arrived
+     * @param mirrored receives the step of each uploaded checkpoint
      * @return the newest step in the mirror, or 0
      * @throws MirrorConflict if the mirror belongs to another run
      */
@@ -90,7 +90,7 @@ public final class MirrorWriter implements AutoCloseable {
         }
     }
 
-    /** The index, once it names this writer. */
+    /** Takes ownership of the mirror if necessary, and returns the index that names this writer. */
     private Version claim() throws IOException {
         while (true) {
             Version found = store.read().orElse(new Version(MirrorIndex.empty(self), null));
@@ -112,7 +112,10 @@ public final class MirrorWriter implements AutoCloseable {
         }
     }
 
-    /** Finds what the storage has lost or the restore found damaged, so that it is uploaded again. */
+    /**
+     * Builds the index that claims the mirror. Missing objects, and checkpoints that the restore found damaged, will be
+     * uploaded again.
+     */
     private MirrorIndex claimed(MirrorIndex index) throws IOException {
         Map<String, Long> bytes = new HashMap<>();
         store.objects().forEach((key, object) -> bytes.merge(MirrorIndex.entryOf(key), object.bytes(), Long::sum));
@@ -140,7 +143,7 @@ public final class MirrorWriter implements AutoCloseable {
         Path held = missing.isEmpty() ? null : checkpoints.hold(missing.lastKey());
         Map<String, Long> logs = LogFiles.lengths(mirror.dir());
         if (!checkpoints.list().equals(local)) {
-            // the ledger and the checkpoints must be of one moment
+            // the ledger and the checkpoints must form a consistent snapshot
             return OptionalLong.empty();
         }
         long ledgerBytes = logs.getOrDefault(MirrorNames.LEDGER, 0L);

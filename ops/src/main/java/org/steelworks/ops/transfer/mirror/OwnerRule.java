@@ -9,7 +9,7 @@ final class OwnerRule {
         WRITE,
         /** The run was restarted, or another control node has taken it over. */
         CLAIM,
-        /** The run was restored, moved or copied, so the original may still be training. */
+        /** The run was restored, moved or copied, so the source run may still be training. */
         CLAIM_IF_IDLE,
         REFUSE
     }
@@ -17,8 +17,6 @@ final class OwnerRule {
     private OwnerRule() {}
 
     /**
-     * Decides.
-     *
      * @param hasClaimed whether the index has named {@code self} before
      * @param ledgerBytes the length of the folder's ledger
      */
@@ -37,7 +35,7 @@ final class OwnerRule {
         return !hasClaimed && (upToDate || losesNothing) ? Decision.CLAIM_IF_IDLE : Decision.REFUSE;
     }
 
-    /** Completes a sentence about the mirror. */
+    /** The text of a {@link MirrorConflict}, which follows the mirror's URL. */
     static String refusal(MirrorIndex index) {
         return "belongs to the run in " + index.writer().place() + ", which has mirrored "
                 + (index.newestStep() == 0 ? "no checkpoint yet" : "step " + index.newestStep())

@@ -18,11 +18,12 @@ import org.steelworks.ops.run.inputs.InputCheck;
 import org.steelworks.ops.run.inputs.InputResolver;
 
 /**
- * Fills the folder of a job that has not begun from its mirror. The result says what was restored, and is empty for a new run. If the
- * storage does not answer, the job starts as a new run; it is stopped later if the mirror turns out to hold another.
+ * Restores a new job's folder from its mirror. The result describes what was restored, and is empty for a new run. If
+ * the storage is unreachable, the job starts as a new run, and is stopped later if the mirror turns out to hold another
+ * run.
  *
  * @param recipe the job's resolved recipe
- * @param access judges what the restored files lead to; null if the job may use any file
+ * @param access authorizes the paths that the restored files refer to; null if the job may use any file
  */
 public record RestoreRun(Mirror mirror, String recipe, InputCheck access) implements ChildTask<Reason> {
     /** The start of an upload's path, which differs between clusters. The rest is derived from the content. */
@@ -43,7 +44,7 @@ public record RestoreRun(Mirror mirror, String recipe, InputCheck access) implem
         return run(S3Settings.ofEnvironment(), progress);
     }
 
-    /** The same with other settings than those of the environment. */
+    /** Restores with explicit S3 settings instead of the environment's. */
     public Reason run(S3Settings settings, TaskProgress progress) throws IOException {
         MirrorRestore.Listener listener = new MirrorRestore.Listener() {
             @Override

@@ -11,10 +11,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Fetches a run's folder from control nodes whose copy is ahead, before this one goes on with it. After a start of the whole cluster the
- * node with the jobs may be one that was away for long. Blocks; any thread.
+ * Fetches a run's folder from control nodes with a newer copy, before this node resumes the run. After a full cluster
+ * restart, the node that runs the jobs may be one that was offline for a long time. Blocking and thread-safe.
  *
- * @param dir folder of the jobs
+ * @param dir the jobs folder
  */
 public record CatchUp(ActorSystem<?> system, Path dir, StandbyBook book) implements Consumer<Path> {
     private static final Logger LOG = LoggerFactory.getLogger(CatchUp.class);
@@ -41,7 +41,7 @@ public record CatchUp(ActorSystem<?> system, Path dir, StandbyBook book) impleme
     }
 
     private void fetch(String run, Member other) {
-        // by its path: the receptionist of a new cluster may not have heard of it yet
+        // resolve by path, because a new cluster's receptionist may not list the host yet
         String host = other.address() + "/user/" + JobsFolderHost.NAME;
         try {
             if (new FolderCopy(

@@ -25,16 +25,17 @@ import org.steelworks.ops.transfer.standby.StandbyProtocol.FileFacts;
 import org.steelworks.ops.transfer.standby.StandbyProtocol.Piece;
 
 /**
- * Makes this node's folder of a run what another's is. Files that have grown get what they lack; others are written aside and
- * renamed, checkpoints as a whole, so that whoever goes on with the run finds each as it was or as it is. Holds the run's lock while it
- * changes what is there, and fails where somebody works in the folder, or where it is ahead of the other.
+ * Replicates a run folder from another control node. Files that have grown are appended to. Other files, and whole
+ * checkpoints, are written under a temporary name and renamed, so a resumed run sees either the old or the new version.
  *
- * @param dir folder of the jobs
+ * <p>Holds the run's lock during changes. Fails if the local folder is in use, or is ahead of the source.
+ *
+ * @param dir the jobs folder
  */
 record FolderCopy(Path dir, Source source) {
     static final String UNFINISHED = ".copy";
 
-    /** Records and the rest are copied side by side: either has the lock for a moment. */
+    /** Top-level files and subfolders are copied concurrently, and each copier holds the lock briefly. */
     private static final long LOCK_WAIT_NS = TimeUnit.SECONDS.toNanos(1);
 
     private static final FileFacts NO_LEDGER = new FileFacts(StepLedgerFile.FILE, 0, 0);
@@ -45,9 +46,9 @@ record FolderCopy(Path dir, Source source) {
     private static final int REPAIRED_BYTES = JobsFolder.PIECE / 2;
     private static final Pattern CHECKPOINT = Pattern.compile("step-\\d+");
 
-    /** The files that lie in the run's folder: ledger, metrics, events, recipe, record of the data. */
+    /** Copies the run's top-level files, such as the ledger, metrics, events, recipe and data record. */
     void records(String run) throws IOException {
-        // looked at first: the two that copy side by side must not take each other's work for later steps
+        // read the local ledger first, so that the concurrent copier's writes are not mistaken for newer steps
         FileFacts own = ownLedger(run);
         List<FileFacts> files = all(run, false);
         if (isAhead(own, ledger(files))) {
@@ -60,7 +61,7 @@ record FolderCopy(Path dir, Source source) {
         }
     }
 
-    /** What lies in folders within the run's, the newest checkpoint first. */
+    /** Copies the run's subfolders, newest checkpoint first. */
     void rest(String run) throws IOException {
         Set<String> checkpoints = bringAll(run);
         if (!checkpoints.isEmpty()) {
@@ -69,9 +70,10 @@ record FolderCopy(Path dir, Source source) {
     }
 
     /**
-     * Everything, where the other's copy is ahead. Checkpoints that it lacks stay, for it may not have come to them yet.
+     * Copies everything if the source is ahead. Keeps local checkpoints that the source lacks, because it may not have
+     * copied them yet.
      *
-     * @return whether it was
+     * @return whether the source was ahead
      */
     boolean catchUp(String run) throws IOException {
         if (!isAhead(ledger(all(run, false)), ownLedger(run))) {
@@ -80,7 +82,7 @@ record FolderCopy(Path dir, Source source) {
         for (String checkpoint : all(run, true).stream().map(FileFacts::name).toList()) {
             Matcher doubted = DOUBTED.matcher(checkpoint);
             if (doubted.lookingAt()) {
-                // one that was saved anew under its name comes with the rest
+                // if the step was saved again under the same name, it is copied below
                 Disk.delete(dir.resolve(run).resolve(doubted.group(1)));
             }
         }
@@ -88,7 +90,9 @@ record FolderCopy(Path dir, Source source) {
         return true;
     }
 
-    /** Longer alone is not enough: a coordinator that was cut off may have more steps than its successor so far. */
+    /**
+     * A ledger must be both longer and newer, because a partitioned coordinator may have more steps than its successor.
+     */
     private static boolean isAhead(FileFacts ledger, FileFacts other) {
         return ledger.bytes() > other.bytes() && ledger.modifiedMs() > other.modifiedMs();
     }
@@ -110,10 +114,10 @@ record FolderCopy(Path dir, Source source) {
                 : NO_LEDGER;
     }
 
-    /** @return the other's checkpoints */
+    /** @return the names of the source's checkpoints */
     private Set<String> bringAll(String run) throws IOException {
         List<FileFacts> files = all(run, true);
-        records(run); // a checkpoint is published once the ledger has its steps: that has to be so here, too
+        records(run); // as at the source, a checkpoint may appear only after the ledger has its steps
         TreeMap<String, List<FileFacts>> checkpoints = new TreeMap<>(Comparator.reverseOrder());
         for (FileFacts file : files) {
             Path name = Path.of(file.name());
@@ -179,8 +183,8 @@ record FolderCopy(Path dir, Source source) {
     }
 
     /**
-     * Gives a log the source's end. After a failover, the last lines may be those of the earlier coordinator. Only bytes from the first
-     * difference on are cut. Returns false if the files differ further up.
+     * Replaces a log's tail with the source's. After a failover, the last lines may come from the previous coordinator.
+     * Truncates only from the first differing byte. Returns false if the files differ before the tail.
      */
     private boolean repairEnd(String name, Path to) throws IOException {
         try (FileChannel channel = FileChannel.open(to, StandardOpenOption.READ, StandardOpenOption.WRITE)) {
@@ -199,7 +203,10 @@ record FolderCopy(Path dir, Source source) {
         }
     }
 
-    /** Adds what the file lacks of so many bytes; false where it has others than the source. */
+    /**
+     * Appends from the source until the file has at least {@code bytes} bytes. Returns false if its content differs
+     * from the source's.
+     */
     private boolean add(String name, Path to, long bytes) throws IOException {
         try (FileChannel channel =
                 FileChannel.open(to, StandardOpenOption.CREATE, StandardOpenOption.READ, StandardOpenOption.WRITE)) {
@@ -248,7 +255,10 @@ record FolderCopy(Path dir, Source source) {
         return Path.of(CheckpointLocation.FOLDER, checkpoint).relativize(Path.of(file.name()));
     }
 
-    /** A step that was computed again, from other data or on other machines, has a checkpoint of the same name. */
+    /**
+     * Compares sizes and modification times, because a step recomputed with other data or machines has a checkpoint of
+     * the same name.
+     */
     private static boolean isHere(Path to, String checkpoint, List<FileFacts> files) throws IOException {
         for (FileFacts file : files) {
             Path part = to.resolve(within(checkpoint, file));
@@ -261,7 +271,10 @@ record FolderCopy(Path dir, Source source) {
         return true;
     }
 
-    /** Those that the source has let go or set aside. Where it has none at all, its disk may be new. */
+    /**
+     * Deletes the checkpoints that the source has deleted or set aside. Not called if the source has none, because its
+     * disk may be new.
+     */
     private void letGo(String run, Set<String> kept) throws IOException {
         Path checkpoints = dir.resolve(run).resolve(CheckpointLocation.FOLDER);
         for (Path folder : Disk.list(checkpoints)) {

@@ -26,20 +26,21 @@ import org.steelworks.ops.transfer.standby.StandbyProtocol.FileFacts;
 import org.steelworks.ops.transfer.standby.StandbyProtocol.Piece;
 
 /**
- * This node's folder of jobs, as others copy it: a run is called by its path in it. Cleanings are left out: their texts are
- * where all data nodes see them. So are uploads, which {@link UploadHost} copies. Used by one thread.
+ * Reads this node's jobs folder for the nodes that replicate it. A run is named by its relative path. Preprocessing
+ * jobs are excluded, because their documents are on storage that all data nodes share. Uploads are excluded too,
+ * because {@link UploadHost} copies them. Not thread-safe.
  */
 final class JobsFolder implements Source {
-    /** Entries of a page. */
+    /** The maximum number of entries in a listing. */
     static final int PAGE = 1000;
-    /** Bytes of a piece. */
+    /** The maximum number of bytes in a read. */
     static final int PIECE = 512 << 10;
-    /** So many bytes before a piece are compared. */
+    /** The number of bytes before a read offset that must match on both nodes. */
     static final int COMPARED = 64 << 10;
 
-    /** Ends of names whose files are being written. */
+    /** The suffixes of files that are still being written. */
     private static final List<String> UNFINISHED = List.of(".tmp", ".part", ".next", FolderCopy.UNFINISHED);
-    /** What a run wrote last is fetched after it has ended. */
+    /** A run stays active this long after its lock is released, so that its last writes are replicated. */
     private static final long ACTIVE_NS = 120_000_000_000L;
 
     private final Path dir;
@@ -148,7 +149,7 @@ final class JobsFolder implements Source {
         }
     }
 
-    /** Digest of what is before a place of a file, as far as it is compared. */
+    /** The digest of up to {@link #COMPARED} bytes that precede an offset. */
     static String before(FileChannel channel, long from) throws IOException {
         int length = (int) Math.min(COMPARED, from);
         return Digest128.of(ByteBuffer.wrap(FileRanges.read(channel, from - length, length)))

@@ -20,9 +20,12 @@ import org.steelworks.ops.transfer.standby.StandbyProtocol.Read;
 import org.steelworks.ops.transfer.standby.StandbyProtocol.Runs;
 import org.steelworks.ops.transfer.standby.StandbyProtocol.ToHost;
 
-/** Answers other control nodes that copy this one's folder of jobs. Looks into folders: spawn on the blocking dispatcher. */
+/**
+ * Serves this node's jobs folder to the control nodes that replicate it. Does file I/O, so spawn it on the blocking
+ * dispatcher.
+ */
 public final class JobsFolderHost extends AbstractBehavior<ToHost> {
-    /** Under which a node's guardian has it. */
+    /** The actor's name under the node's guardian. */
     public static final String NAME = "jobs-folder";
 
     private final JobsFolder folder;
@@ -35,7 +38,7 @@ public final class JobsFolderHost extends AbstractBehavior<ToHost> {
         context.getSystem().receptionist().tell(Receptionist.register(StandbyProtocol.HOSTS, context.getSelf()));
     }
 
-    /** @param book hears who has copies */
+    /** @param book receives the standby nodes' acknowledgements */
     public static Behavior<ToHost> create(Path dir, StandbyBook book) {
         return Behaviors.setup(context -> new JobsFolderHost(context, dir, book));
     }

@@ -23,7 +23,7 @@ import org.steelworks.ops.transfer.standby.StandbyProtocol.Read;
 import org.steelworks.ops.transfer.standby.StandbyProtocol.Runs;
 import org.steelworks.ops.transfer.standby.StandbyProtocol.ToHost;
 
-/** Another node's folder of jobs. Blocks until that has answered. */
+/** A blocking client for another node's jobs folder. */
 record RemoteFolder(ActorSystem<?> system, ActorRef<ToHost> host) implements Source {
     private static final Duration ANSWER_WITHIN = Duration.ofSeconds(5);
 

@@ -6,7 +6,7 @@ import org.steelworks.ops.transfer.standby.StandbyProtocol.Change;
 import org.steelworks.ops.transfer.standby.StandbyProtocol.FileFacts;
 import org.steelworks.ops.transfer.standby.StandbyProtocol.Piece;
 
-/** Folders of jobs that are to be copied. Every list is a page; an empty one ends them. */
+/** A jobs folder to replicate. Listings of runs and files are paged, and an empty page marks the end. */
 interface Source {
     List<Change> active() throws IOException;
 

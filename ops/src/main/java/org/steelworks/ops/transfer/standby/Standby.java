@@ -29,23 +29,23 @@ import org.steelworks.ops.transfer.standby.StandbyProtocol.Copied;
 import org.steelworks.ops.transfer.standby.StandbyProtocol.ToHost;
 
 /**
- * Keeps this node's folder of jobs like that of the control node that runs them, which is the oldest one; does nothing on that node
- * itself. Copies within its own turns: spawn on the blocking dispatcher, once for the records of runs, which others wait for, and once for
- * the rest.
+ * Replicates the jobs folder from the oldest control node, which runs the jobs. It does nothing on that node itself.
+ *
+ * <p>Copying blocks the actor, so spawn it on the blocking dispatcher. Each node has two instances: one for the runs'
+ * top-level records, which training waits for, and one for their subfolders.
  */
 public final class Standby extends AbstractBehavior<Standby.Command> {
     private static final Duration RECORDS_EVERY = Duration.ofMillis(100);
     private static final Duration REST_EVERY = Duration.ofSeconds(1);
-    /** Whoever is silent is not waited for: well below {@link StandbyBook#SILENT_NS}. */
+    /** The interval for repeating an acknowledgement. It must be well below {@link StandbyBook#SILENT_NS}. */
     private static final long SAY_AGAIN_NS = TimeUnit.SECONDS.toNanos(1);
-    /** Folders that nobody works in change only by what people do there. */
+    /** The interval for rescanning all runs. Inactive runs change only through user actions. */
     private static final long ALL_AGAIN_NS = TimeUnit.MINUTES.toNanos(10);
 
     private static final int OTHERS_AT_ONCE = 10;
 
     private static final long WARN_AGAIN_NS = TimeUnit.MINUTES.toNanos(1);
 
-    /** Messages. */
     public sealed interface Command {}
 
     private record Look() implements Command {}
@@ -58,7 +58,7 @@ public final class Standby extends AbstractBehavior<Standby.Command> {
     private final String node;
     private final boolean within;
     private final Map<String, Said> said = new HashMap<>();
-    /** Runs that nobody works at, and that are to be looked at again. */
+    /** Inactive runs that remain to be copied in the current rescan. */
     private final Deque<String> others = new ArrayDeque<>();
 
     private Set<ActorRef<ToHost>> hosts = Set.of();
@@ -79,11 +79,11 @@ public final class Standby extends AbstractBehavior<Standby.Command> {
     }
 
     /**
-     * One of the two.
+     * Creates one of the two instances.
      *
-     * @param dir folder of the jobs
-     * @param node name of this node
-     * @param within whether it copies checkpoints and what else lies in folders within the runs'
+     * @param dir the jobs folder
+     * @param node the name of this node
+     * @param within true to copy checkpoints and other subfolders, false to copy top-level files
      */
     public static Behavior<Command> create(Path dir, String node, boolean within) {
         return Behaviors.setup(
@@ -136,7 +136,7 @@ public final class Standby extends AbstractBehavior<Standby.Command> {
         }
     }
 
-    /** Address of the control node whose scheduler runs the jobs, where that is another one. */
+    /** The address of the control node that runs the jobs, or empty if that is this node. */
     private Optional<Address> running() {
         Cluster cluster = Cluster.get(getContext().getSystem());
         return StreamSupport.stream(cluster.state().getMembers().spliterator(), false)
@@ -174,7 +174,7 @@ public final class Standby extends AbstractBehavior<Standby.Command> {
         }
     }
 
-    /** A few in each turn, so that those that are written to do not wait long. */
+    /** Copies a few inactive runs per poll, so that active runs are not delayed for long. */
     private void copyOthers(Source source, FolderCopy copy) throws IOException {
         if (others.isEmpty() && System.nanoTime() - allNs >= ALL_AGAIN_NS) {
             allNs = System.nanoTime();

@@ -8,9 +8,9 @@ import java.util.Set;
 import java.util.function.LongSupplier;
 import org.steelworks.ops.run.files.Copies;
 
-/** Which control nodes have copies of this one's runs, and how new. Any thread. */
+/** Tracks which version of each run every standby control node has acknowledged. Thread-safe. */
 public final class StandbyBook {
-    /** Whoever says nothing for so long does not keep up, and is not waited for. */
+    /** A standby without an acknowledgement for this long is out of sync, and writers no longer wait for it. */
     static final long SILENT_NS = 5_000_000_000L;
 
     private record Key(String run, String node, boolean within) {}
@@ -23,13 +23,13 @@ public final class StandbyBook {
     private final Set<String> catchingUp = new HashSet<>();
     private final Map<Key, Word> words = new HashMap<>();
 
-    /** @param dir folder of the jobs; runs elsewhere are not copied */
+    /** @param dir the jobs folder; runs elsewhere are not replicated */
     public StandbyBook(Path dir, LongSupplier nanoTime) {
         this.dir = dir;
         this.nanoTime = nanoTime;
     }
 
-    /** For whoever writes a run's files. */
+    /** Returns the replication state for the writer of a run's files. */
     public Copies of(Path run) {
         if (!run.startsWith(dir)) {
             return Copies.NONE;
@@ -60,7 +60,9 @@ public final class StandbyBook {
                 .allMatch(word -> word.getValue().change() >= change);
     }
 
-    /** While a run's folder is fetched from another node it is nothing to copy from. */
+    /**
+     * Marks whether a run is being fetched from another node. Until that ends, other nodes must not copy it from here.
+     */
     synchronized void catchesUp(String run, boolean now) {
         if (now) {
             catchingUp.add(run);
@@ -73,7 +75,7 @@ public final class StandbyBook {
         return catchingUp.contains(run);
     }
 
-    /** Number of a run's last change; 0 before the first. */
+    /** The version number of a run's last change; 0 before the first. */
     synchronized long newest(String run) {
         return changes.getOrDefault(run, 0L);
     }

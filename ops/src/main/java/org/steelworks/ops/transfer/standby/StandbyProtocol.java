@@ -5,69 +5,70 @@ import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.receptionist.ServiceKey;
 
 /**
- * Between the control node that runs the jobs and others, which keep copies of their folders. Whoever copies asks, piece by
- * piece; an answer is the only thing that is ever waited for.
+ * Messages between the control node that runs the jobs and the standby nodes that replicate their folders. Replication
+ * is pull-based: a standby requests one piece at a time, and waits only for replies.
  */
 public final class StandbyProtocol {
     private StandbyProtocol() {}
 
-    /** What goes between nodes; bound to Jackson CBOR. */
+    /** A message between nodes, serialized with Jackson CBOR. */
     public interface Message {}
 
-    /** To a node that has folders of jobs. */
+    /** A message to a node that serves its jobs folder. */
     public sealed interface ToHost extends Message {}
 
-    /** Which runs are written to now, or were a short while ago. */
+    /** Lists the runs that are being written, or were recently. */
     public record ListActive(ActorRef<Active> replyTo) implements ToHost {}
 
-    /** The runs whose names come behind {@code after}, as many as fit into an answer. */
+    /** Lists one page of the runs whose names sort after {@code after}. */
     public record ListRuns(String after, ActorRef<Runs> replyTo) implements ToHost {}
 
     /**
-     * The files of a run whose names come behind {@code after}, as many as fit into an answer.
+     * Lists one page of a run's files whose names sort after {@code after}.
      *
-     * @param within those in folders within the run's, instead of those that lie in it
+     * @param within true for the files in subfolders, false for the top-level files
      */
     public record ListFiles(String run, boolean within, String after, ActorRef<Listing> replyTo) implements ToHost {}
 
     /**
-     * The bytes of a file from {@code from} on, as many as fit into an answer.
+     * Reads one piece of a file, starting at {@code from}.
      *
-     * @param before digest of those before, as the one who asks has them
+     * @param before the digest of the preceding bytes in the requester's copy
      */
     public record Read(String file, long from, String before, ActorRef<Piece> replyTo) implements ToHost {}
 
     /**
-     * A node has copied a run.
+     * Acknowledges that a node has copied a run.
      *
-     * @param change as which the files were, see {@link Change}; -1: it cannot, and is not to be waited for
-     * @param within whether that is said of folders within the run's
+     * @param change the copied version (see {@link Change}), or -1 if copying failed and writers should not wait for
+     *     this node
+     * @param within true for the subfolders, false for the top-level files
      */
     public record Copied(String node, String run, long change, boolean within) implements ToHost {}
 
-    /** A run, and the number of the last change that somebody may wait for. */
+    /** A run, and the version number of the last change that a writer may wait for. */
     public record Change(String run, long change) {}
 
-    /** @param failure why there is no list, or empty */
+    /** @param failure the error message, or empty on success */
     public record Active(List<Change> runs, String failure) implements Message {}
 
-    /** @param failure why there is no list, or empty */
+    /** @param failure the error message, or empty on success */
     public record Runs(List<String> runs, String failure) implements Message {}
 
-    /** A file by its name within the run's folder. */
+    /** A file's metadata. Its name is relative to the run folder. */
     public record FileFacts(String name, long bytes, long modifiedMs) {}
 
-    /** @param failure why there is no list, or empty */
+    /** @param failure the error message, or empty on success */
     public record Listing(List<FileFacts> files, String failure) implements Message {}
 
     /**
-     * Bytes of a file, none at its end.
+     * A piece of a file, which is empty at the end of the file.
      *
-     * @param other whether what is before them is not what the one who asked has
-     * @param failure why there are none, or empty
+     * @param other whether the preceding bytes differ from the requester's
+     * @param failure the error message, or empty on success
      */
     public record Piece(byte[] bytes, boolean other, String failure) implements Message {}
 
-    /** Control nodes that have folders of jobs. */
+    /** The receptionist key of the nodes that serve their jobs folders. */
     public static final ServiceKey<ToHost> HOSTS = ServiceKey.create(ToHost.class, "folders-of-jobs");
 }

@@ -31,8 +31,8 @@ import org.steelworks.ops.transfer.upload.UploadState;
 import org.steelworks.ops.transfer.upload.UploadStore;
 
 /**
- * Gives this node's uploads to other control nodes, and copies theirs. A copy is stored as a user's upload is: resumable,
- * deduplicated and checked against its hashes. Reads files: spawn on the blocking dispatcher.
+ * Serves this node's uploads to other control nodes, and copies theirs. A copy is stored like a user's upload:
+ * resumable, deduplicated and checked against its hashes. Reads files, so spawn it on the blocking dispatcher.
  */
 public final class UploadHost extends AbstractBehavior<ToHost> {
     /** Its name among a node's system actors. */
@@ -43,7 +43,7 @@ public final class UploadHost extends AbstractBehavior<ToHost> {
 
     private final UploadStore store;
     private final ExecutorService threads = Executors.newFixedThreadPool(COPIES_AT_ONCE, Daemons.named("upload-copy"));
-    /** Each gives its failure, or an empty text. */
+    /** The copies in progress. Each completes with an error message, or with the empty string on success. */
     private final Map<UploadId, CompletableFuture<String>> copying = new HashMap<>();
 
     private UploadHost(ActorContext<ToHost> context, UploadStore store) {

@@ -3,7 +3,7 @@ package org.steelworks.ops.transfer.standby;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.steelworks.ops.run.files.UploadId;
 
-/** Between control nodes that each keep a copy of every upload. */
+/** Messages between control nodes, each of which keeps a copy of every upload. */
 public final class UploadProtocol {
     private UploadProtocol() {}
 

@@ -9,7 +9,7 @@ import org.steelworks.ops.transfer.upload.UploadRefused.Reason;
 record FreeSpace(UploadSettings settings) {
     private static final String HINT = "Remove uploads with steel uploads rm, or ask an administrator to free space";
 
-    /** Refuses unless so many more bytes fit. */
+    /** Throws unless {@code bytes} more bytes fit on the disk. */
     void require(long bytes) throws IOException {
         long free = Files.getFileStore(settings.dir()).getUsableSpace();
         if (bytes > 0 && free - bytes < settings.minFree()) {

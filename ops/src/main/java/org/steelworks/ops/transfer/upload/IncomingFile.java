@@ -9,10 +9,10 @@ import org.steelworks.core.digest.Sha256;
 import org.steelworks.ops.transfer.upload.UploadRefused.Reason;
 
 /**
- * One content on its way to the disk. A transfer that breaks off keeps what has arrived. Wrong content and a full disk
- * empty the file.
+ * Receives one uploaded file. An interrupted transfer keeps the bytes received so far. A hash mismatch or a full disk
+ * truncates the file.
  *
- * @param channel of the partial file, locked by the caller
+ * @param channel the partial file, locked by the caller
  */
 record IncomingFile(FileChannel channel, String sha256, long bytes, FreeSpace space) {
     private static final long CHECK_SPACE_EVERY = 64 << 20;

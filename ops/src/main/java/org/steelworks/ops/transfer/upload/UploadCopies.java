@@ -2,7 +2,9 @@ package org.steelworks.ops.transfer.upload;
 
 import org.steelworks.ops.run.files.UploadId;
 
-/** The other control nodes, where each has its own folder of jobs. Blocks until they have answered. */
+/**
+ * Replicates uploads to the other control nodes, if each has its own jobs folder. Calls block until those nodes reply.
+ */
 public interface UploadCopies {
     /** For a single control node, and for several that share the folder. */
     UploadCopies NONE = new UploadCopies() {
@@ -19,9 +21,9 @@ public interface UploadCopies {
     };
 
     /**
-     * Asks the others to copy an upload that is complete here.
+     * Asks the other nodes to copy an upload that is complete on this node.
      *
-     * @return whether all that are reachable have it now
+     * @return whether all reachable nodes now have it
      * @throws UploadRefused if one of them cannot store it
      */
     boolean spread(UploadId upload) throws UploadRefused;
@@ -29,6 +31,6 @@ public interface UploadCopies {
     /** Begins to copy an upload from any other node that has it. */
     void fetch(UploadId upload);
 
-    /** Asks the others to remove their copies. A node that is away lets its copy expire. */
+    /** Asks the other nodes to remove their copies. The copy on an offline node expires later. */
     void remove(UploadId upload);
 }

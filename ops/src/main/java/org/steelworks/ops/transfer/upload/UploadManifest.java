@@ -31,7 +31,7 @@ public record UploadManifest(List<Entry> files) {
     private static final int MAX_DEPTH = 16;
     private static final int MAX_NAME = 255;
     private static final int MAX_PATH = 1024;
-    /** No sum of sizes overflows. */
+    /** The maximum file size, chosen so that the sum of all sizes cannot overflow. */
     private static final long MAX_BYTES = 1L << 44;
 
     /** Marks the folder of a run. Readers follow the paths in it, which would lead out of the upload. */
@@ -135,7 +135,7 @@ public record UploadManifest(List<Entry> files) {
         return new UploadRefused(Reason.INVALID, detail, hint);
     }
 
-    /** Depends on the paths and contents alone. */
+    /** The upload's id, a hash of only its paths and contents. */
     public String id() {
         return Sha256.of(files.stream()
                         .map(file -> file.sha256() + " " + file.bytes() + " " + file.path() + "\n")
@@ -159,7 +159,7 @@ public record UploadManifest(List<Entry> files) {
         return distinct().stream().mapToLong(Entry::bytes).sum();
     }
 
-    /** The first name of the first path: the file or folder that {@code steel submit} sent. */
+    /** The first component of the first path: the file or folder that {@code steel submit} sent. */
     public String name() {
         return files.get(0).path().split("/", 2)[0];
     }

@@ -2,9 +2,8 @@ package org.steelworks.ops.transfer.upload;
 
 import java.io.IOException;
 
-/** An upload is refused. The message says why, and {@link #hint} says what to do. */
+/** Thrown when an upload is rejected. The message gives the cause, and {@link #hint} the remedy. */
 public final class UploadRefused extends IOException {
-    /** Why. */
     public enum Reason {
         INVALID,
         UNKNOWN,

@@ -21,8 +21,8 @@ import org.steelworks.ops.transfer.upload.UploadManifest.Entry;
  *
  * <pre>
  * ID.json                  the manifest; its modification time is the upload's last use
- * ID.part/SHA-BYTES.part   what has arrived of a content
- * ID.part/SHA-BYTES        a content whose hash was checked
+ * ID.part/SHA-BYTES.part   a partially received file
+ * ID.part/SHA-BYTES        a complete file whose hash was verified
  * ID/                      the complete upload; it appears and disappears by one rename
  * </pre>
  */
@@ -110,7 +110,7 @@ record UploadSpace(Path dir) {
         Disk.delete(staging(id));
     }
 
-    /** False if the file system makes no such link. */
+    /** Creates a hard link, or returns false if the file system cannot. */
     static boolean link(Path link, Path existing) throws IOException {
         try {
             Files.createLink(link, existing);
@@ -120,7 +120,7 @@ record UploadSpace(Path dir) {
         }
     }
 
-    /** The manifest goes last, so whatever a crash leaves still expires. */
+    /** Deletes the manifest last, so that anything left by a crash still expires. */
     void remove(String id) throws IOException {
         if (isComplete(id)) {
             Disk.delete(staging(id));

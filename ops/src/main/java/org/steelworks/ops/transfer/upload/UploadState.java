@@ -5,12 +5,12 @@ import java.util.List;
 import org.steelworks.ops.run.files.UploadId;
 
 /**
- * How far an upload is.
+ * The progress of an upload.
  *
  * @param path its folder, which exists once nothing is missing
- * @param busy whether the sender must wait, because other transfers are under way
+ * @param busy whether the sender must wait for other transfers
  */
 public record UploadState(UploadId upload, Path path, boolean busy, List<Missing> missing) {
-    /** A content that must be sent from {@code offset} on. */
+    /** A file whose bytes from {@code offset} on must still be sent. */
     public record Missing(UploadManifest.Entry file, long offset) {}
 }

@@ -43,10 +43,10 @@ public final class UploadStore {
 
     private static final Set<Path> RECEIVING = ConcurrentHashMap.newKeySet();
 
-    /** An upload in a list. */
+    /** A summary of a stored upload. */
     public record Stored(UploadId upload, String name, int files, long bytes, boolean complete, Instant lastUse) {}
 
-    /** @param bytes that count against the quota: each distinct content once, whether it has arrived or not */
+    /** @param bytes the size counted against the quota; identical files count once, whether or not they have arrived */
     public record Usage(long bytes, List<Stored> uploads) {}
 
     @FunctionalInterface
@@ -212,9 +212,9 @@ public final class UploadStore {
     }
 
     /**
-     * Stores the rest of a content that {@link #declare} listed as missing. Blocks for as long as bytes arrive.
+     * Receives the rest of a file that {@link #declare} listed as missing. Blocks while bytes arrive.
      *
-     * @param bytes the size of the whole content
+     * @param bytes the size of the whole file
      */
     public void receive(UploadId upload, String sha256, long bytes, long offset, InputStream rest)
             throws UploadRefused {

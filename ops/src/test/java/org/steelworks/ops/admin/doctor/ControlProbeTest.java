@@ -26,7 +26,7 @@ import org.steelworks.ops.admin.join.Authority;
 import org.steelworks.ops.admin.join.JoinBundle;
 import org.steelworks.ops.admin.join.JoinKeys;
 
-/** Against servers on loopback. */
+/** Tests the probe against servers on the loopback interface. */
 @Timeout(60)
 @Faults(63)
 class ControlProbeTest {
@@ -58,7 +58,7 @@ class ControlProbeTest {
         return probe(keys(authority, LOOPBACK).context()).reach(LOOPBACK, server.getLocalPort());
     }
 
-    /** One that asks for certificates as nodes do, and waits for the other to speak. */
+    /** Starts a server that requires a client certificate, as nodes do, and then only reads. */
     private static ServerSocket node(JoinKeys keys) throws IOException {
         SSLServerSocket server = (SSLServerSocket)
                 keys.context().getServerSocketFactory().createServerSocket(0, 5, InetAddress.getByName(LOOPBACK));
@@ -71,10 +71,10 @@ class ControlProbeTest {
         Thread thread = new Thread(() -> {
             try (Socket socket = server.accept()) {
                 while (socket.getInputStream().read() >= 0) {
-                    // until the other end has seen enough
+                    // Read until the client disconnects.
                 }
             } catch (IOException e) {
-                // the other end, or the test, is through
+                // The client or the test closed the socket.
                 return;
             }
         });
@@ -119,7 +119,7 @@ class ControlProbeTest {
         stranger.init(factory.getKeyManagers(), trusted.getTrustManagers(), null);
 
         JoinKeys nodeKeys = JoinKeys.of(own);
-        // the node closes before or after the last of the handshake was sent
+        // Repeat, because the server may close before or after the client has sent the end of the handshake.
         for (int attempt = 0; attempt < 40; attempt++) {
             try (ServerSocket server = node(nodeKeys)) {
                 ControlTry tried = probe(stranger).reach(LOOPBACK, server.getLocalPort());

@@ -54,7 +54,7 @@ class JoinRuleTest {
                         socketBuffer));
     }
 
-    /** The only one that is not well. */
+    /** Asserts that exactly one finding is not OK, and returns it. */
     private Finding fault() {
         List<Finding> faults =
                 findings().stream().filter(each -> each.state() != State.OK).toList();

@@ -37,7 +37,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Certificates as openssl judges them, and their renewal for authorities whose certificates lack key identifiers and usages. */
+/**
+ * Verifies certificates with openssl, and tests renewal for authorities whose certificates lack key identifiers and
+ * usages.
+ */
 @Timeout(60)
 class RenewalTest {
     private static final String HOST = "127.0.0.1";
@@ -191,7 +194,7 @@ class RenewalTest {
                         builder.build(new JcaContentSignerBuilder("SHA256withECDSA").build(signer.getPrivate())));
     }
 
-    /** A key store, or a trust store where {@code keys} is null. */
+    /** Creates a key store, or a trust store if {@code keys} is null. */
     private static byte[] store(String alias, KeyPair keys, X509Certificate... chain) throws Exception {
         KeyStore store = KeyStore.getInstance("PKCS12");
         store.load(null, null);

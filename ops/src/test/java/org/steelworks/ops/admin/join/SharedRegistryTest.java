@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Tag;
 import org.steelworks.core.job.JobSettings;
 import org.steelworks.core.job.PostgresServer;
 
-/** The scenarios of {@link RegistryTest}, which is the short form, with the database that several control nodes share. */
+/** Runs the scenarios of {@link RegistryTest} against PostgreSQL, the database that several control nodes share. */
 @Tag("long")
 class SharedRegistryTest extends RegistryTest {
     private static PostgresServer postgres;

@@ -52,7 +52,7 @@ import org.steelworks.ops.run.files.RunTokenizer;
 @Timeout(120)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class DownloadCommandTest {
-    /** In the archive's second block. */
+    /** A byte offset in the archive's second block. */
     private static final long FAULT_AT = 560_000;
 
     private static final String EVAL = "kind: eval\neval: {model: model, tasks: [gsm8k], data: data}\n";

@@ -117,7 +117,7 @@ class LogSettingsTest {
         assertThat(context.getLogger("ROOT").iteratorForAppenders().hasNext()).isFalse();
     }
 
-    /** What two events write to standard error, the second one with a stack trace. */
+    /** Returns the standard error output of two log events. The second has a stack trace. */
     private String logged() throws Exception {
         return written(() -> {
             context.getLogger("org.steelworks.ops.Some").info("a generation 第");

@@ -25,7 +25,7 @@ import org.steelworks.core.tensor.Shape;
 import org.steelworks.ops.cli.CliRun;
 import org.steelworks.ops.cli.TinyModel;
 
-/** From the command line against PyTorch; bounds are those of the golden's manifest. */
+/** Compares {@code steel logits} with PyTorch's golden files, using the tolerances in their manifests. */
 class LogitsCommandTest {
     @TempDir
     private Path folder;

@@ -55,7 +55,7 @@ class SampleCommandTest {
         Files.write(
                 folder.resolve("prompts.jsonl"),
                 List.of("{\"prompt\": \"a\", \"answer\": 1}", "{\"prompt\": \"b\", \"answer\": 0}"));
-        // right is whatever is said to the first prompt
+        // every answer to the first prompt counts as correct
         Files.writeString(
                 folder.resolve("reward.sh"),
                 "while read -r l; do case $l in *'\"answer\":1'*) echo 1;; *) echo 0;; esac; done");

@@ -22,7 +22,7 @@ import org.steelworks.data.read.unit.TextFiles;
 import org.steelworks.ops.cli.CliRun;
 import org.steelworks.ops.cli.console.FittedLine;
 
-/** A folder of files as people have them, to a model, with real worker processes. */
+/** Trains a model on a folder of files in mixed formats, with real worker processes. */
 @Timeout(300)
 class OwnTextRunSystemTest {
     @TempDir

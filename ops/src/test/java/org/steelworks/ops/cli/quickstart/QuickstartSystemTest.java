@@ -15,7 +15,10 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.ops.cli.console.FittedLine;
 
-/** A short quickstart with real worker processes: it ends after the kill and goes on elsewhere with another worker count. */
+/**
+ * Runs a short quickstart with real workers, interrupts it after the kill, and resumes it in a moved folder with more
+ * workers.
+ */
 @Timeout(300)
 class QuickstartSystemTest {
     private static final int STEPS = 40;
@@ -23,7 +26,7 @@ class QuickstartSystemTest {
     @TempDir
     Path folder;
 
-    /** Keeps what is said, and ends the quickstart like Ctrl-C after a line that contains {@code end}. */
+    /** Records the output, and interrupts the quickstart like Ctrl-C after a line that contains {@code end}. */
     private record Recorder(List<String> said, String end) implements QuickstartConsole {
         @Override
         public void say(String line) {

@@ -34,7 +34,7 @@ class RecipeWarningsTest {
 
     private Path recipe;
 
-    /** 40 examples in a JSON array, of which one pass is 10 steps of 4 leaves. */
+    /** Writes 40 examples as a JSON array. One epoch is 10 steps of 4 leaves. */
     @BeforeEach
     void write() throws IOException {
         TinyModel.write(folder.resolve("model"));

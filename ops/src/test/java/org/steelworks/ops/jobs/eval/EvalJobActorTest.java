@@ -110,7 +110,7 @@ class EvalJobActorTest {
                 .filter(child -> child.info().commandLine().orElse("").contains(EvalMain.class.getName()));
     }
 
-    /** Samples by the name of their file, without its time. */
+    /** Reads the sample files, keyed by file name without the timestamp. */
     private static Map<String, String> samples(Path results) throws IOException {
         Map<String, String> samples = new TreeMap<>();
         try (Stream<Path> files = Files.walk(results)) {
@@ -143,7 +143,7 @@ class EvalJobActorTest {
         assertThat(samples(temp.resolve("job/results"))).hasSize(1).isEqualTo(samples(temp.resolve("alone")));
         assertThat(EvalScores.read(temp.resolve("job")).get("cmmlu_arts")).containsOnlyKeys("acc");
 
-        // the scheduler may end before it has heard of the end
+        // the scheduler may stop before it receives the job's result
         kit.stop(second, WAIT);
         launch("model", true, 3);
         assertThat(await(RunUpdate.Finished.class).step()).isEqualTo(QUESTIONS);

@@ -121,7 +121,7 @@ class CleaningJobActorTest {
         launch(true, 2);
         await(RunUpdate.Finished.class);
 
-        // the second life may wait too, until it sees the node
+        // the resumed job may also wait until it discovers the node
         assertThat(types())
                 .startsWith("started", "planned", "waiting", "stopped", "started", "planned")
                 .containsSubsequence("stopped", "planned", "node_joined", "ended")

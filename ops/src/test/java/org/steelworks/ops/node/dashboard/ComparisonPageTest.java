@@ -44,7 +44,7 @@ class ComparisonPageTest {
     void start(@TempDir Path folder) throws Exception {
         browser = new TestBrowser();
         server = new RunningServer(folder);
-        // 30 questions of arts differ, of law one each way; the others are alike
+        // The models disagree on 30 arts questions, and on two law questions (one in each direction).
         first = evaluated("one", "+".repeat(30) + "+-", "+-+");
         second = evaluated("two", "-".repeat(30) + "+-", "-++");
         waiting = submit("three", RECIPE).id().value();

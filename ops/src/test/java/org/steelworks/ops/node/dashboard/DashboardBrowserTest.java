@@ -49,7 +49,7 @@ import org.steelworks.ops.platform.machine.Processors;
 import org.steelworks.ops.run.curves.StepMetrics;
 import org.steelworks.ops.run.curves.StepMetricsJson;
 
-/** The pages in a real browser, with a status board that the test feeds by its messages. */
+/** Tests the pages in a real browser. The test sends status messages directly to the board. */
 @Timeout(180)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class DashboardBrowserTest {

@@ -24,12 +24,12 @@ import org.steelworks.ops.run.curves.StepMetrics;
 import org.steelworks.ops.run.curves.StepMetricsJson;
 
 /**
- * What 125 nodes with 8 workers each say of themselves, and a scheduler of its 200 jobs. One worker is lost, one actor
- * restarts, and {@link #WAITS} does not get on without a person.
+ * Simulates the status reports of 125 nodes with 8 workers each, and of a scheduler with 200 jobs. One worker is lost,
+ * one actor is restarting, and the job {@link #WAITS} is stuck.
  */
 final class LargeCluster {
     static final String WAITS = "sft-0107";
-    /** Its run has the first 512 workers. */
+    /** The job that uses the first 512 workers. */
     static final String LARGEST = "pretrain-0101";
 
     private static final int NODES = 125;
@@ -66,7 +66,7 @@ final class LargeCluster {
     private final String dir;
     private final long now = System.currentTimeMillis();
 
-    /** {@code dir} is where the folders of its jobs would be. */
+    /** @param dir the parent of the jobs' folders */
     LargeCluster(Consumer<StatusBoard.Command> board, String dir) {
         this.board = board;
         this.dir = dir;
@@ -76,7 +76,7 @@ final class LargeCluster {
         return String.format(Locale.ROOT, "node-%03d", number);
     }
 
-    /** The 40,000 steps that the largest run has behind it. */
+    /** Writes the metrics of the largest run's first 40,000 steps. */
     void writeMetrics() throws IOException {
         Path run = Files.createDirectories(Path.of(dir, LARGEST));
         try (BufferedWriter out = Files.newBufferedWriter(run.resolve("metrics.jsonl"))) {
@@ -89,14 +89,14 @@ final class LargeCluster {
         }
     }
 
-    /** What nodes read of their machines, at the time of the board's clock. */
+    /** Reports the resource usage of every node, stamped with the current time. */
     void readMachines() {
         for (int node = 1; node <= NODES; node++) {
             figures(node);
         }
     }
 
-    /** Everything else there is, once. */
+    /** Reports all members, actors, jobs, workers and events once. */
     void tellAll() {
         List<ClusterView.Member> members = new ArrayList<>();
         for (int node = 1; node <= NODES; node++) {
@@ -126,7 +126,7 @@ final class LargeCluster {
         }
     }
 
-    /** All workers have made a step, and their runs with them. */
+    /** Reports a training step for all workers and their runs. */
     void step(long step) {
         for (int node = 1; node <= NODES; node++) {
             for (int slot = 0; slot < SLOTS; slot++) {
@@ -138,7 +138,7 @@ final class LargeCluster {
         }
     }
 
-    /** One more worker's process has ended, until the next step. */
+    /** Reports another worker as lost. The next {@link #step} restores it. */
     void lose(int node, int slot) {
         board.accept(new StatusBoard.WorkerChanged(worker(node, slot, 0, true)));
     }
@@ -201,7 +201,7 @@ final class LargeCluster {
         }
     }
 
-    /** 1 to 100 have ended, 101 to 120 run, the others wait. */
+    /** Jobs 1 to 100 have finished, 101 to 120 are active, and the rest are queued. */
     private JobView job(int number, long step) {
         String kind = number <= 102 && number > 100 ? "pretrain" : KINDS[number % KINDS.length];
         String id = String.format(Locale.ROOT, "%s-%04d", number == 103 || number == 107 ? "sft" : kind, number);
@@ -222,7 +222,7 @@ final class LargeCluster {
         }
         boolean runs = state == JobState.RUNNING;
         boolean trains = !List.of("eval", "prepare", "pipeline").contains(kind);
-        // what ended more than a day ago needs nobody any more
+        // Jobs that ended more than a day ago raise no alert.
         long changed = number <= 100 ? now - (148 - number) * HOUR : now - (201 - number) * 60_000L;
         return new JobView(
                 new JobId(id),

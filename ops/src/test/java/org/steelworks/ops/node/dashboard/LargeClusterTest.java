@@ -35,9 +35,12 @@ import org.steelworks.ops.node.status.StatusBoard;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class LargeClusterTest {
     private static final Path PICTURES = Path.of("target", "pictures");
-    /** What we promise; about half of it is used on two cores that have nothing else to do. */
+    /** The promised limit for the first paint. Two otherwise idle cores need about half of it. */
     private static final double PAINTED_WITHIN_MS = 1_000;
-    /** Server, browser and other tests share two cores: a page that is slow is slow each time, a busy machine is not. */
+    /**
+     * Timings are retried because the server, the browser and other tests share two cores. A slow page fails every
+     * attempt.
+     */
     private static final int OPENINGS = 5;
 
     private static final int MAX_BYTES = 300 * 1024;
@@ -49,7 +52,9 @@ class LargeClusterTest {
     private static final LocatorAssertions.ContainsTextOptions PATIENT =
             new LocatorAssertions.ContainsTextOptions().setTimeout(BUSY_MS);
 
-    /** Late at first, so that the job that waits has waited for minutes when the tests begin. */
+    /**
+     * A clock that starts five minutes slow, so that the stuck job has already waited that long when the tests begin.
+     */
     private static final class LateClock extends Clock {
         private volatile Duration late = Duration.ofMinutes(5);
 
@@ -95,7 +100,7 @@ class LargeClusterTest {
         page.fill("#token", server.admin);
         page.click("button[type=submit]");
         page.waitForURL(server.url() + "/");
-        // the scheduler speaks every 5 s; until then the board takes it for silent
+        // The scheduler reports every 5 s, and the board considers it unresponsive until then.
         assertThat(page.locator("#attention .alarm"))
                 .hasCount(1, new LocatorAssertions.HasCountOptions().setTimeout(20_000));
     }
@@ -113,7 +118,7 @@ class LargeClusterTest {
 
     private double paintedMs() {
         String paint = "performance.getEntriesByName('first-contentful-paint')[0]?.startTime";
-        // asked again from here: the page's own rules keep anybody from waiting for a text of code within it
+        // Poll from Java, because the page's Content Security Policy blocks waiting on a script inside the page.
         Object painted = Awaitility.await().pollInSameThread().until(() -> page.evaluate(paint), Objects::nonNull);
         return ((Number) painted).doubleValue();
     }

@@ -14,11 +14,11 @@ public final class SavedAnswers {
     private SavedAnswers() {}
 
     /**
-     * Writes them.
+     * Writes the result files.
      *
-     * @param fewShot examples that the questions are said to have had
-     * @param arts for each question of the first subject {@code +} where it was answered rightly
-     * @param law the same of the second subject
+     * @param fewShot the number of few-shot examples to record
+     * @param arts one character per question of the first subject, with {@code +} for a correct answer
+     * @param law the same for the second subject
      */
     public static void write(Path folder, String model, int fewShot, String arts, String law) throws IOException {
         Files.createDirectories(folder);

@@ -29,7 +29,7 @@ final class ConfinedServer implements AutoCloseable {
     final Path root;
     /** The write root, inside the read root. */
     final Path scratch;
-    /** In no root. */
+    /** A folder outside all roots. */
     final Path outside;
 
     final RunningServer server;
@@ -75,7 +75,9 @@ final class ConfinedServer implements AutoCloseable {
                 .formatted(root.resolve("model"), data);
     }
 
-    /** @param fields names and values in turn; {@code key} becomes the header */
+    /**
+     * @param fields alternating field names and values. The field {@code key} is sent as the Idempotency-Key header.
+     */
     Answer submit(String token, Object recipe, Object... fields) throws Exception {
         Map<String, Object> body = new HashMap<>(Map.of("recipe", recipe.toString()));
         for (int i = 0; i < fields.length; i += 2) {
@@ -109,7 +111,7 @@ final class ConfinedServer implements AutoCloseable {
             return this;
         }
 
-        /** @param setting below {@code steel.access}, which the hint must name */
+        /** @param setting the key under {@code steel.access} that the hint must name */
         Answer forbidden(String setting) {
             is(403).quotesNothing();
             assertThat(text("hint")).contains("steel.access." + setting);

@@ -18,7 +18,9 @@ import org.steelworks.core.job.JobOwner;
 import org.steelworks.core.job.RunRequest;
 import org.steelworks.ops.node.http.ConfinedServer.Answer;
 
-/** What {@link RoleTableTest} does not cover: the fields of requests, and files that other files name. */
+/**
+ * Tests access checks that {@link RoleTableTest} does not cover: request fields, and files that other files reference.
+ */
 @Timeout(120)
 class ConfinementTest {
     private static ConfinedServer cluster;

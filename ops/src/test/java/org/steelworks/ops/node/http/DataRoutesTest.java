@@ -21,7 +21,7 @@ import org.steelworks.core.job.JobAnswer;
 import org.steelworks.core.job.JobScheduler;
 import org.steelworks.core.job.RunCommand;
 
-/** Changes of data whose shards take long to be read. */
+/** Tests data changes whose shards take long to read. */
 @Timeout(60)
 class DataRoutesTest {
     private static final ObjectMapper JSON = new ObjectMapper();

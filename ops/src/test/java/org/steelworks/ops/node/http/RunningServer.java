@@ -57,8 +57,8 @@ import org.steelworks.ops.transfer.upload.UploadUsers;
 import org.steelworks.ops.transfer.upload.Uploads;
 
 /**
- * A whole HTTP server with job scheduler, journal and status board, whose runs are played by the test. Closing it fails if
- * any API response, to whichever client, differed from {@code openapi.json}.
+ * A complete HTTP server with job scheduler, journal and status board. The test simulates the runs. Closing the server
+ * fails if any API response differed from {@code openapi.json}.
  */
 public final class RunningServer implements AutoCloseable {
     public static final String RECIPE =
@@ -82,10 +82,10 @@ public final class RunningServer implements AutoCloseable {
     public final Uploads uploads;
     public final ActorRef<JobScheduler.Command> scheduler;
     public final ActorRef<StatusBoard.Command> board;
-    /** What the runs were told. */
+    /** The commands sent to the simulated runs. */
     public final BlockingQueue<RunCommand> commands = new LinkedBlockingQueue<>();
 
-    /** What is found missing of the next recipes. */
+    /** The stubbed result of the recipe check. */
     volatile RecipeCheck.Found found = new RecipeCheck.Found(List.of(), List.of());
 
     public final BlockingQueue<RunRequest> runs = new LinkedBlockingQueue<>();
@@ -94,17 +94,17 @@ public final class RunningServer implements AutoCloseable {
         this(folder, Clock.systemUTC());
     }
 
-    /** {@code boardClock} tells the status board how long things have been so. */
+    /** @param boardClock the clock of the status board */
     public RunningServer(Path folder, Clock boardClock) throws Exception {
         this(folder, boardClock, ConfigFactory.empty(), HubSettings.ofProcess());
     }
 
-    /** @param http settings below {@code steel.http} that differ from the usual ones */
+    /** @param http overrides for the settings under {@code steel.http} */
     RunningServer(Path folder, Map<String, String> http) throws Exception {
         this(folder, ConfigFactory.parseMap(http).atPath("steel.http"), HubSettings.ofProcess());
     }
 
-    /** @param settings those that differ from the usual ones */
+    /** @param settings overrides for the default settings */
     public RunningServer(Path folder, Config settings, HubSettings hub) throws Exception {
         this(folder, Clock.systemUTC(), settings, hub);
     }
@@ -177,12 +177,12 @@ public final class RunningServer implements AutoCloseable {
         return kit.system();
     }
 
-    /** The state of a job as its scheduler has it. */
+    /** Gets a job's state from the scheduler. */
     public String jobState(JobId job) throws Exception {
         return job(job).state().name();
     }
 
-    /** A job as its scheduler has it. */
+    /** Gets a job from the scheduler. */
     public JobView job(JobId job) throws Exception {
         JobAnswer answer = AskPattern.<JobScheduler.Command, JobAnswer>ask(
                         scheduler,
@@ -194,7 +194,7 @@ public final class RunningServer implements AutoCloseable {
         return ((JobAnswer.Found) answer).job();
     }
 
-    /** As when its machine is lost. */
+    /** Stops the scheduler, to simulate the loss of its machine. */
     public void loseScheduler() {
         kit.stop(scheduler, Duration.ofSeconds(20));
     }
@@ -211,12 +211,12 @@ public final class RunningServer implements AutoCloseable {
         return send(request(path).header("Authorization", "Bearer " + admin));
     }
 
-    /** Has these sentences found of the next recipes, none of which becomes a job. */
+    /** Makes the recipe check report these missing files, so that later submissions are refused. */
     public void miss(List<String> missing) {
         found = new RecipeCheck.Found(missing, List.of());
     }
 
-    /** What a path answers once that is as wanted. */
+    /** Polls a path until its JSON response satisfies the predicate, and returns that response. */
     JsonNode until(String path, Predicate<JsonNode> wanted) {
         return await().atMost(Duration.ofSeconds(20))
                 .until(() -> new ObjectMapper().readTree(get(path).body()), wanted);

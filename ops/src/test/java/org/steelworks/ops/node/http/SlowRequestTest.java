@@ -60,7 +60,7 @@ class SlowRequestTest {
 
             assertThat(status(socket)).isEqualTo("413");
         } catch (SocketException e) {
-            // closed before all was sent
+            // The server closed the connection before the whole body was sent.
             assertThat(server.get("/healthz").statusCode()).isEqualTo(200);
         }
     }

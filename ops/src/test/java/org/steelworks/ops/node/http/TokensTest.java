@@ -90,7 +90,7 @@ class TokensTest {
         assertThat(tokens.valid()).extracting(TokenEntry::name).containsExactly("second");
     }
 
-    /** A file as the release before tokens were shared wrote it. */
+    /** Opens a token file in the format of releases without shared tokens. */
     private Tokens released(String node, Clock clock) throws Exception {
         Path dir = Files.createDirectories(folder.resolve(node));
         Files.writeString(
@@ -110,7 +110,7 @@ class TokensTest {
 
     @Test
     void shouldShareTokensThroughTheDatabaseAndGoOnWithoutIt() throws Exception {
-        // a database in memory lives as long as a connection to it, and is another one after that
+        // An in-memory database exists only while a connection to it is open.
         String url = "jdbc:h2:mem:" + folder.getFileName() + ";DATABASE_TO_UPPER=false";
         TokenDatabase database =
                 new TokenDatabase(new JobSettings.Database(JobSettings.Database.Kind.H2, url, "", "", 1), true);

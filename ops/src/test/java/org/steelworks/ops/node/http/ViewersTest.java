@@ -29,14 +29,15 @@ import org.steelworks.ops.node.status.RunEvent;
 import org.steelworks.ops.node.status.StatusBoard;
 
 /**
- * Many viewers, of whom one in ten never reads. Who follows every change and does not read is dropped, whoever reads
- * hears of the last change, and the server answers. {@code -Dsteel.viewers=N} opens N connections.
+ * Opens many event streams, of which one in ten stalls. Stalled clients of the unmerged stream must be dropped, all
+ * other clients must receive the last change, and the server must stay responsive. {@code -Dsteel.viewers=N} opens N
+ * connections.
  */
 @InterruptAfter(300)
 @Faults(67)
 class ViewersTest {
     private static final int VIEWERS = Integer.getInteger("steel.viewers", 200);
-    /** Changes that a stream keeps for a reader, and what the two kernels' buffers take. */
+    /** Enough changes to fill a client's stream buffer and both socket buffers. */
     private static final int CHANGES = 1_000 + 400;
 
     private static final int BATCH = 100;
@@ -50,7 +51,7 @@ class ViewersTest {
     private final List<Viewer> viewers = new ArrayList<>();
     private RunningServer server;
 
-    /** One connection that asked for events. */
+    /** One event stream connection. */
     private static final class Viewer implements AutoCloseable {
         final SocketChannel channel;
         String rest = "";
@@ -67,7 +68,7 @@ class ViewersTest {
             channel.configureBlocking(false);
         }
 
-        /** Reads what is there; false once the server has ended the stream. */
+        /** Reads the available bytes. Returns false once the server has closed the stream. */
         boolean read(ByteBuffer buffer) throws IOException {
             while (true) {
                 buffer.clear();

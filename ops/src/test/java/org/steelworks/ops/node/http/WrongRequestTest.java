@@ -23,7 +23,7 @@ import org.steelworks.core.testkit.Fuzzed;
 import org.steelworks.core.testkit.SeedExtension;
 import org.steelworks.core.testkit.WrongInputs;
 
-/** Whatever comes to the server, it answers at once, and never that it failed itself. */
+/** Fuzzes the server, which must respond promptly to any input, and never with status 500. */
 @ExtendWith(SeedExtension.class)
 @Faults(64)
 class WrongRequestTest implements Fuzzed {
@@ -61,7 +61,7 @@ class WrongRequestTest implements Fuzzed {
                 .isNotEqualTo("500"));
     }
 
-    /** @return the three digits, or nothing where the server closed the connection without an answer */
+    /** @return the status code, or an empty string if the server closed the connection without a response */
     private static String status(URI server, byte[] request) throws IOException {
         try (Socket socket = new Socket(server.getHost(), server.getPort())) {
             socket.setSoTimeout(MOST_MILLIS);
@@ -69,7 +69,7 @@ class WrongRequestTest implements Fuzzed {
                 socket.getOutputStream().write(request);
                 socket.shutdownOutput();
             } catch (SocketException e) {
-                // answered and closed before it had read all
+                // The server responded and closed the connection before reading the whole request.
             }
             InputStream in = socket.getInputStream();
             String start = new String(in.readNBytes("HTTP/1.1 200".length()), ISO_8859_1);

@@ -32,7 +32,9 @@ import org.steelworks.ops.platform.machine.NodeFigures;
 import org.steelworks.ops.platform.machine.Processors;
 import org.steelworks.ops.run.curves.StepMetrics;
 
-/** What monitors are given to load asks for nothing that is not there. */
+/**
+ * Checks the monitoring and systemd files in ops/kit. Alerts and dashboards must use only metrics that nodes export.
+ */
 class KitTest {
     private static final Path HOME = Path.of(System.getProperty("steel.home"));
     private static final Path KIT = HOME.resolve("ops/kit");
@@ -42,7 +44,7 @@ class KitTest {
     private static final Pattern LABEL = Pattern.compile("([a-z]+)=\"");
     private static final Pattern PLACE = Pattern.compile("\\{\\{([a-z]+)}}");
 
-    /** Labels of each metric that a node exports once all has happened that it counts. */
+    /** Returns the labels of each metric that a node exports after recording sample data. */
     private static Map<String, Set<String>> exported() {
         Meters meters = new Meters();
         meters.step(JOB, new StepMetrics(7, 2.5, 1, 1e-3, 4096, 28672, 0.5, 8192, 0.25, 2, 3, null, null, 0));
@@ -146,7 +148,7 @@ class KitTest {
         }
     }
 
-    /** Without it Prometheus puts its own job, which is the same for all, in the place of ours. */
+    /** Without honor_labels, Prometheus replaces our {@code job} label with the name of the scrape job. */
     @Test
     void prometheusKeepsTheNamesOfJobs() throws IOException {
         JsonNode config = new ObjectMapper(new YAMLFactory()).readTree(Files.readString(KIT.resolve("prometheus.yml")));

@@ -65,7 +65,7 @@ class ProcessLimitsTest {
                 .contains("only 256 files open here", "ulimit -n 4096");
     }
 
-    /** Another user, for root's threads are not counted, who may read what root has. */
+    /** Root is exempt from the thread limit, so run as another user that has permission to read root's files. */
     @Test
     void shouldEndAProcessAtOnceThatMayStartTooFewThreads() throws Exception {
         List<String> around = new ArrayList<>();
@@ -79,7 +79,7 @@ class ProcessLimitsTest {
         assertThat(said(around, SteelMain.class)).contains("only 200 threads here", "ulimit -u 8192", "TasksMax");
     }
 
-    /** What a process says that fails. */
+    /** Runs a process that must fail, and returns its output. */
     private String said(List<String> around, Class<?> main) throws IOException, InterruptedException {
         List<String> command = new ArrayList<>(around);
         command.addAll(WorkerJvm.command(64, 64, List.of(), main.getName()));

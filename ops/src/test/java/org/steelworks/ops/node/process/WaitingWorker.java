@@ -7,9 +7,10 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A worker process for tests: says how it was called, then waits for the end of its standard input. With the system
- * property {@code refuse}, or while the file of {@code refuse.while} is there, it ends at once with code 7; with {@code
- * fill} one of its threads fills the heap.
+ * A fake worker process that prints its arguments, and then waits until its standard input is closed.
+ *
+ * <p>It exits immediately with code 7 if the system property {@code refuse} is set, or if the file named by
+ * {@code refuse.while} exists. With {@code fill}, a thread exhausts the heap.
  */
 public final class WaitingWorker {
     private WaitingWorker() {}

@@ -100,7 +100,7 @@ class WorkerActorTest {
         return await().atMost(DEADLINE).until(() -> slots.get(0), s -> s != null && s.state() == state);
     }
 
-    /** The first report of a later process; it may have ended by now, a refusing one ends at once. */
+    /** Waits for the first status of a newer process. That process may already have exited. */
     private SlotStatus awaitStart(long afterIncarnation) {
         return await().atMost(DEADLINE)
                 .until(
@@ -111,7 +111,7 @@ class WorkerActorTest {
                         found -> found != null);
     }
 
-    /** The actor a process reports to, as its command line says. */
+    /** Resolves the actor that a process reports to, from its logged command line. */
     private ActorRef<WorkerProtocol.FromWorker> inbox(long incarnation) {
         Pattern call = Pattern.compile("--node-actor (\\S+) --worker node-1/w0 --incarnation " + incarnation + " .*");
         String path = await().atMost(DEADLINE)

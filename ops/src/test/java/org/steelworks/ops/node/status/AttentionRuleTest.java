@@ -36,7 +36,7 @@ class AttentionRuleTest {
     private List<ClusterView.Member> members = List.of();
     private List<JoinRefusals.Refusal> refused = List.of();
 
-    /** At that time after the start, with a scheduler that has just spoken. */
+    /** Returns the alerts {@code ms} after the start, with a fresh report from the scheduler. */
     private List<Attention> at(long ms) {
         history.scheduler(new ClusterFacts.Scheduler(START + ms, "node-1", true, Reason.NONE, START));
         return silentAt(ms);

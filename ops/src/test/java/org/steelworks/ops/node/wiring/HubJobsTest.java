@@ -46,7 +46,7 @@ import org.steelworks.ops.remote.hub.HubSettings;
 import org.steelworks.ops.remote.hub.LocalHub;
 import org.steelworks.ops.run.files.RunRecipes;
 
-/** Hub names in recipes, from their reading to the start of their run. */
+/** Tests hub model names in recipes, from parsing to the start of the run. */
 @Timeout(60)
 class HubJobsTest {
     private static final ActorTestKit KIT = ActorTestKit.create();

@@ -48,7 +48,7 @@ public final class LocalHub implements AutoCloseable {
         NOWHERE
     }
 
-    /** Answers a request in the hub's place, and says whether it did. */
+    /** May intercept a request. Returns whether it sent a response. */
     public interface Fault {
         boolean answer(HttpExchange exchange) throws IOException, InterruptedException;
     }
@@ -114,7 +114,7 @@ public final class LocalHub implements AutoCloseable {
                 + server.getAddress().getPort();
     }
 
-    /** Settings for this hub with a cache in {@code home}; {@code more} are names and values in turn. */
+    /** Settings for this hub with a cache in {@code home}. {@code more} holds alternating variable names and values. */
     public HubSettings settings(Path home, String... more) {
         Map<String, String> variables = new HashMap<>(Map.of("HF_HOME", home.toString(), "HF_ENDPOINT", url()));
         for (int i = 0; i < more.length; i += 2) {

@@ -14,7 +14,10 @@ import org.steelworks.core.hub.HubException;
 import org.steelworks.core.testkit.SeedExtension;
 import org.steelworks.core.testkit.WrongInputs;
 
-/** The index is the only source of file names that a server chooses: it is refused, or it names files of the snapshot. */
+/**
+ * Fuzzes the weight index, whose file names the server controls. Every index must be rejected or name only files in the
+ * snapshot.
+ */
 @ExtendWith(SeedExtension.class)
 class WrongIndexTest {
     private static final long MAX_MEMORY = 16L << 20;

@@ -163,7 +163,7 @@ class S3CopiesSystemTest {
         return names(Request::isDownload);
     }
 
-    /** Of the requests since the last call. */
+    /** The file names of the matching requests since the last call. */
     private List<String> names(Predicate<Request> wanted) {
         List<Request> requests = proxy.requests();
         proxy.reset();

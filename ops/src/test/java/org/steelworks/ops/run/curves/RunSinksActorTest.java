@@ -64,7 +64,7 @@ class RunSinksActorTest {
         append(1);
         append(2);
         ActorRef<RunSinks.Command> first = spawn();
-        // Plots are drawn last in a round: when they are there, the rest of the round is.
+        // Plots are written last, so the other exports are complete once they exist.
         await().atMost(Duration.ofSeconds(20)).until(() -> Files.exists(folder.resolve("plots/loss.svg")));
         assertThat(lastEvent()).isEqualTo(2);
         assertThat(meters.scrape(EMPTY)).contains("steel_train_tokens_total{job=\"pretrain-0001\"} 20.0");

@@ -59,10 +59,11 @@ import org.steelworks.ops.run.files.RunRecipes;
 import org.steelworks.ops.run.files.ShardTrust;
 
 /**
- * One seeded life of a run on a corpus that grows, with the run's own files and shards: trained, added to and mixed anew while
- * it goes on and while it is stopped, stopped, killed with whatever the disk had by then, resumed from some earlier step,
- * given a recipe with another mixture, a shard it has already, or a shard that was altered. A step is not computed: what the ledger keeps of
- * it is the digest of its tokens.
+ * A seeded random scenario for a run whose corpus grows, with real run files and shards. It trains, stops, kills and
+ * resumes the run, and adds shards or changes the mixture while the run is active or stopped. It also tries invalid
+ * input: a recipe with another mixture, a duplicate shard and an altered shard.
+ *
+ * <p>No model is computed. The ledger stores the digest of each step's tokens instead of a gradient digest.
  */
 final class GrowingRun implements AutoCloseable {
     private static final int BLOCK = 5;
@@ -78,7 +79,7 @@ final class GrowingRun implements AutoCloseable {
             """;
     private static final Fingerprint FINGERPRINT = new Fingerprint(Map.of("threads", "1"));
 
-    /** How often what happened, over all runs. */
+    /** The number of times each event occurred, over all scenarios. */
     static final Map<String, Integer> HAPPENED = new TreeMap<>();
 
     private final SplittableRandom random;
@@ -88,13 +89,13 @@ final class GrowingRun implements AutoCloseable {
     private final int batch;
     private final String order;
     private final List<Double> weights = new ArrayList<>();
-    /** What was asked for since, all weights of each change. */
+    /** The complete weights of each requested mixture change. */
     private final List<List<Double>> mixtures = new ArrayList<>();
-    /** Set of each block, by its number: the first token of a block. */
+    /** The shard set of each block, indexed by block number. A block's first token is its number. */
     private final List<Integer> setOfBlock = new ArrayList<>();
 
     private final List<Path> shards = new ArrayList<>();
-    /** First tokens of a step's blocks, by the digest that the ledger keeps. */
+    /** The block numbers of each step, keyed by the step's digest in the ledger. */
     private final Map<Digest128, List<Integer>> trained = new HashMap<>();
 
     private final Recipe own;
@@ -105,7 +106,7 @@ final class GrowingRun implements AutoCloseable {
     private long generation;
     private RunData data;
     private RunFiles files;
-    /** Last decided step of the present life. */
+    /** The last decided step. */
     private long done;
 
     GrowingRun(long seed, Path dir, ActorTestKit kit) throws IOException {
@@ -134,7 +135,7 @@ final class GrowingRun implements AutoCloseable {
         HAPPENED.merge(what, 1, Integer::sum);
     }
 
-    /** Every block begins with its own number. */
+    /** Writes a shard in which each block starts with its own number. */
     private Path shard(Path file, int set) throws IOException {
         int blocks = 1 + random.nextInt(12);
         ByteBuffer bytes = ByteBuffer.allocate(ShardHeader.BYTES + blocks * BLOCK * Integer.BYTES)
@@ -174,7 +175,7 @@ final class GrowingRun implements AutoCloseable {
         return RunRecipes.reader().read(text, "recipe.yaml", dir, Overrides.none());
     }
 
-    /** From its beginning to its last step. */
+    /** Runs the scenario to the last step. */
     void live() throws Exception {
         resume();
         while (done < LAST_STEP) {
@@ -210,7 +211,7 @@ final class GrowingRun implements AutoCloseable {
         stop();
     }
 
-    // ---- the run
+    // ---- run lifecycle
 
     private RunData opened(List<Double> mixture) throws IOException {
         Recipe recipe = mixture.equals(weights) ? own : recipe(mixture);
@@ -224,7 +225,7 @@ final class GrowingRun implements AutoCloseable {
         }
     }
 
-    /** A coordinator begins: from a checkpoint of some step that the ledger has, with what was added meanwhile. */
+    /** Starts a coordinator from a random recorded step, and applies pending data changes. */
     private void resume() throws Exception {
         fence++;
         data = opened(weights);
@@ -292,7 +293,7 @@ final class GrowingRun implements AutoCloseable {
         }
     }
 
-    /** Steps are decided; nobody waits for them to be on disk. Null where none is left. */
+    /** Records decided steps without waiting for the disk. Returns null if no steps remain. */
     private CompletionStage<RunPorts.Outcome> hand(int steps) throws IOException {
         List<StableStep> fresh = new ArrayList<>();
         while (fresh.size() < steps && done < LAST_STEP) {
@@ -324,7 +325,7 @@ final class GrowingRun implements AutoCloseable {
         happened("stop");
     }
 
-    /** What the disk has at some moment is all that is left; the last lines may be torn. */
+    /** Simulates a crash: continues from a snapshot of the files, whose last lines may be truncated. */
     private void kill() throws Exception {
         hand(random.nextInt(4));
         Path left = dir.resolve("run-" + ++lives);
@@ -354,7 +355,7 @@ final class GrowingRun implements AutoCloseable {
         }
     }
 
-    // ---- its data
+    // ---- data changes
 
     private Path newShards(int set) throws IOException {
         Path folder = dir.resolve("added-" + shards.size());
@@ -385,7 +386,7 @@ final class GrowingRun implements AutoCloseable {
         comeIn();
     }
 
-    /** What waits comes in with a generation, or with the one after a kill. */
+    /** Applies pending data changes in the next generation, sometimes after a kill. */
     private void comeIn() throws Exception {
         if (random.nextInt(3) == 0) {
             happened("killed before the data had their place");
@@ -401,7 +402,7 @@ final class GrowingRun implements AutoCloseable {
         CompletionStage<MixtureChange> with(Map<Integer, Double> weights);
     }
 
-    /** Gives some of the sets other weights, named as a user may; one of five rests. */
+    /** Changes the weights of random sets, named by index or path. One new weight in five is zero. */
     private void mix(Mixing mixing) throws Exception {
         List<Double> before = mixtures.isEmpty() ? weights : mixtures.get(mixtures.size() - 1);
         List<Double> after = new ArrayList<>(before);
@@ -494,9 +495,9 @@ final class GrowingRun implements AutoCloseable {
         happened("refused an altered shard");
     }
 
-    // ---- what came of it
+    // ---- verification
 
-    /** Reads the step ledger: every block of a set is trained once before any of it is trained twice. */
+    /** Checks in the step ledger that every block of a set is trained once before any is trained twice. */
     void check() throws Exception {
         Map<Long, List<DataChange>> changes = new HashMap<>();
         List<List<Double>> mixed = new ArrayList<>();
@@ -544,7 +545,7 @@ final class GrowingRun implements AutoCloseable {
         }
     }
 
-    /** What each set had since the weights were changed, after every sample. */
+    /** Checks each set's share of the samples since the last mixture change, after every sample. */
     private static final class Shares {
         private final List<Double> weights;
         private final long[] counts;
@@ -580,7 +581,7 @@ final class GrowingRun implements AutoCloseable {
         return false;
     }
 
-    /** Read from the files themselves. */
+    /** Reads the block numbers directly from the shard files. */
     private static List<Integer> blocksOf(Addition addition) throws IOException {
         List<Integer> blocks = new ArrayList<>();
         for (String path : addition.paths()) {
@@ -596,7 +597,7 @@ final class GrowingRun implements AutoCloseable {
         return blocks;
     }
 
-    /** A set as somebody with a heap of cards would go through it. */
+    /** A reference model of sampling a set without replacement. */
     private static final class Pass {
         private final List<Integer> all = new ArrayList<>();
         private final List<Integer> left = new ArrayList<>();

@@ -11,8 +11,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Seeded lives of runs on corpora that grow, {@code -Dsteel.lives=N} of them. A failure names its seed;
- * {@code -Dsteel.seed=N} runs that one alone.
+ * Runs {@code -Dsteel.lives=N} random scenarios with a growing corpus. A failure reports its seed, and
+ * {@code -Dsteel.seed=N} reruns only that scenario.
  */
 class GrowingRunTest {
     private static final int SCHEDULES = Integer.getInteger("steel.lives", 8);

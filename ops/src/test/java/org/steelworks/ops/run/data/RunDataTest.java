@@ -117,7 +117,10 @@ class RunDataTest {
         }
     }
 
-    /** Digests of the quickstart's tokenizer, as it is and as libraries saved it that did not know {@code ignore_merges}. */
+    /**
+     * Uses two digests of the quickstart's tokenizer: as bundled, and as saved by libraries without
+     * {@code ignore_merges}.
+     */
     @Test
     void shouldTakeSetsOfATokenizerThatWasSavedAgain() throws IOException {
         index("a", "cff462d812a5c73d882a989228ba4e8bf38fafadc0bc79a78d6f25c6b7b51d44", VOCABULARY, BLOCK);
@@ -267,7 +270,7 @@ class RunDataTest {
         shards("a/late", 4, 200);
         assertThatThrownBy(() -> add(spec, null, "a/late"))
                 .hasMessageContaining("a/late/s_0000000000.bin lies in " + dir.resolve("a"));
-        // what lies there and was not added is not trained
+        // shards that appear in the folder without being added are ignored
         open("{path: a}", "permuted").close();
     }
 
@@ -310,7 +313,7 @@ class RunDataTest {
         }
     }
 
-    /** As a run does when its next generation forms. */
+    /** Assigns pending changes their position, as a run does when its next generation forms. */
     private void place(long step) throws IOException {
         Path file = dir.resolve("run").resolve(RunDataFile.FILE);
         String text = Files.readString(file);

@@ -79,7 +79,7 @@ class CompletionFilesTest {
                 .hasSize(67)
                 .contains(2L, 3L, 4L, 90L)
                 .doesNotContain(1L, 5L, 89L);
-        // of the old ones the first alone
+        // only the first of the old steps is kept
         assertThat(KeptCompletions.dropped(bytes, 100)).hasSize(89).doesNotContain(1L, 91L);
     }
 }

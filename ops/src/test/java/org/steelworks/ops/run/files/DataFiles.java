@@ -9,16 +9,16 @@ import org.steelworks.data.growth.Addition;
 import org.steelworks.data.growth.DataRecord;
 import org.steelworks.data.growth.ListedShard;
 
-/** Data of runs whose shards nobody opens. */
+/** Data record fixtures for tests that never open the shards. */
 final class DataFiles {
     private DataFiles() {}
 
-    /** A run of one set that began with the shard {@code a}, of 20 blocks, in steps of 8 samples. */
+    /** A run with one set, which holds shard {@code a} of 20 blocks, and a global batch of 8. */
     static RunDataFile begun(Path dir) {
         return open(dir, new DataRecord(List.of(List.of(shard('a', 20))), List.of()));
     }
 
-    /** A run of two sets, the second of half the weight of the first; otherwise as {@link #begun}. */
+    /** Like {@link #begun}, plus a second set with half the weight. */
     static RunDataFile mixture(Path dir) {
         return open(dir, new DataRecord(List.of(List.of(shard('a', 20)), List.of(shard('b', 6))), List.of()));
     }

@@ -143,7 +143,7 @@ class RunFilesTest {
         return files;
     }
 
-    /** The run's data as they are in its folder. */
+    /** Loads the data record in the run folder, or creates a default one. */
     private RunDataFile data() {
         Path dir = folder.resolve("D");
         try {
@@ -678,7 +678,7 @@ class RunFilesTest {
                 .contains("manifest.json");
     }
 
-    /** A step that other workers compute otherwise. */
+    /** A decision with a different gradient digest, as workers with another fingerprint would produce. */
     private static Decision otherwise(long step) {
         return new Decision(step, true, step, 4.5, 0.25, 1, 1e-3, new Digest128(-1, step), null, null, null, List.of());
     }
@@ -703,7 +703,7 @@ class RunFilesTest {
                 .isEqualTo(data().ledger().toCanonicalJson())
                 .contains("\"first_sample\":16");
 
-        // a list of additions that is lost would change what comes next
+        // losing the list of additions would change later samples
         Files.delete(folder.resolve("D/data.json"));
         assertThatThrownBy(() -> get(files(1, FlushSchedule.DEFAULT).open()))
                 .hasMessageContaining("step-00000003")

@@ -14,7 +14,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.steelworks.core.reward.RewardFailed;
 
-/** Programs as users write them; shell scripts, which every machine runs. */
+/** Tests typical reward programs, written as shell scripts so that they run on every machine. */
 class RewardProgramTest {
     private static final Duration SOON = Duration.ofSeconds(1);
 

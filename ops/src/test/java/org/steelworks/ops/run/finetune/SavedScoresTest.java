@@ -17,7 +17,7 @@ class SavedScoresTest {
     @TempDir
     Path folder;
 
-    /** Scores one pair for each token, and returns the tokens for which the model was asked. */
+    /** Scores one pair per token, and returns the tokens whose scores had to be computed. */
     private List<Integer> pass(int model, int... tokens) throws IOException {
         List<Integer> asked = new ArrayList<>();
         RowScorer scorer = (rows, count) -> {

@@ -17,7 +17,7 @@ import org.steelworks.eval.run.EvalSpec;
 import org.steelworks.eval.task.EvalTask;
 import org.steelworks.ops.cli.TinyModel;
 
-/** A run that makes checkpoints, and lets them go, while they are scored. */
+/** Tests with a run that writes and deletes checkpoints while they are scored. */
 class CheckpointSeriesTest {
     @TempDir
     private Path run;
@@ -42,7 +42,7 @@ class CheckpointSeriesTest {
         series.done(2);
 
         assertThat(series.next()).isEqualTo(new NextCheckpoint.Take(3));
-        // another one scored it meanwhile
+        // another evaluation scored it in the meantime
         ScoresFile.add(
                 run,
                 List.of(new Score(3, 1, "cmmlu", "acc", 0.5, 2, EvalRequest.of(spec, EvalTask.CMMLU), Instant.now())));

@@ -124,7 +124,7 @@ class RunCopiesTest {
         return new RunCopies(kit.system(), dir.resolve("m" + machine), false);
     }
 
-    /** Asks again as a slot does: the host may not be listed yet. */
+    /** Retries as a worker slot does, because the host may not be registered yet. */
     private void fetch(RunCopies copies, GenerationPlan plan, int machine) {
         await().atMost(Duration.ofMinutes(1))
                 .pollInterval(Duration.ofMillis(10))

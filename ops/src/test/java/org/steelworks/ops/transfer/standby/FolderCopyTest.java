@@ -107,7 +107,7 @@ class FolderCopyTest {
             } else {
                 write(name, bytes(length, round));
             }
-            // as file systems do whose clocks are exact
+            // simulate a file system with exact timestamps
             Files.setLastModifiedTime(file, FileTime.fromMillis(1_000_000 + round));
             if (random.nextInt(3) > 0) {
                 copyAll();
@@ -148,7 +148,7 @@ class FolderCopyTest {
         copyAll();
         assertThat(files(ours).get("checkpoints/step-00000020/manifest.json")).hasSize(51);
 
-        // nothing is left there: the copies are what the run goes on from
+        // the source has no checkpoint left, so the copy must be kept for a resume
         Files.move(theirs.resolve(RUN).resolve("checkpoints/step-00000020"), folder.resolve("gone-too"));
         copyAll();
         assertThat(files(ours)).hasSize(1);
@@ -172,7 +172,7 @@ class FolderCopyTest {
         Path wrong =
                 write("checkpoints/step-00000020/manifest.json", bytes(50, 3)).getParent();
         copyAll();
-        // this node is away while the run goes on
+        // this node is offline while the run continues
         Files.write(ledger, bytes(50, 4), StandardOpenOption.APPEND);
         Files.move(wrong, wrong.resolveSibling("step-00000020.doubtful"));
         write("checkpoints/step-00000090/manifest.json", bytes(50, 5));
