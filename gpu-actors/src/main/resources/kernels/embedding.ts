@@ -1,6 +1,8 @@
-# B sequences, S positions, D width, V rows of one block of the embedding. Only an embedding above 2 GiB has more blocks.
+# The token embedding. B sequences, S positions, D hidden size, V rows in one block of the embedding matrix.
+# Only a matrix above 2 GiB is split into several blocks.
 
-# For a block that begins at row first: [the ids as its rows, or a row at its edge; whether an id lies outside it, [.., 1]].
+# Maps token ids to the block that starts at row `first`.
+# Returns [row indices clamped to the block, mask of the ids outside the block with shape [.., 1]].
 def ids_in_block(self: __torch__.Kernels, ids: Tensor, first: int, block_VD: Tensor) -> List[Tensor]:
   shifted = torch.sub(ids, first)
   inside = torch.clamp(shifted, 0, torch.size(block_VD, 0) - 1)
@@ -20,8 +22,8 @@ def embedding_forward(self: __torch__.Kernels, ids_BS: Tensor, weight: Tensor, l
       first = first + torch.size(blocks[i], 0)
   return h
 
-# Rows are added in the order of the ids, one after another: equal bits on every call. CUDA's index_add promises no order;
-# its index_put sorts the ids first when it adds, and keeps the order of equal ones.
+# Accumulates gradient rows in the order of the ids, so that the result is deterministic. CUDA's index_add guarantees no
+# order, so CUDA uses an accumulating index_put, which sorts the ids stably first.
 def add_rows(self: __torch__.Kernels, sum_VD: Tensor, ids: Tensor, gradient_ND: Tensor, mode: Tensor) -> Tensor:
   if int(mode) == 0:
     torch.zero_(sum_VD)

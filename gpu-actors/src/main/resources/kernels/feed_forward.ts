@@ -1,16 +1,19 @@
-# The feed-forward part of a layer: one mlp, or a soft mixture of E of them.
-# B sequences, S positions, N = B * S, D width, I inner width of an mlp, W = E * I, P slots of an expert, Q = E * P slots in all.
-# parts[0] = matrices from D to I: E gates, then E ups. parts[1] = matrices from I to D: E downs; with senet E gates, then E downs.
-# parts[2], parts[3] = gating of softmoe_v1; parts[2] = score of softmoe_v2; plain = phi and its scale of softmoe_v3.
-# parts[4], parts[5] = biases of parts[0] and parts[1], of a single mlp without senet.
-# Products are made in the type of the weights; mixing weights and the sum of a dense mixture are fp32.
+# The feed-forward block of a layer: a single MLP, or a soft mixture of E experts.
+# B sequences, S positions, N = B * S, D hidden size, I intermediate size of one MLP, W = E * I,
+# P slots per expert, Q = E * P slots in total.
+# parts[0]: the projections from D to I. E gate matrices, then E up matrices.
+# parts[1]: the projections from I to D. E down matrices, preceded by E gate matrices with senet.
+# parts[2], parts[3]: the router's weight and bias in softmoe_v1. In softmoe_v2, parts[2] is the score matrix.
+# parts[4], parts[5]: the biases of parts[0] and parts[1], only for a single MLP without senet.
+# plain: phi and its scale in softmoe_v3.
+# Matmuls use the dtype of the weights. Routing weights and the sum over a dense mixture's experts are fp32.
 
-# The downs of all experts side by side: one product of width W adds the experts up.
+# Concatenates the down projections of all experts to [D, W], so that one matmul also sums over the experts.
 def wide_downs(self: __torch__.Kernels, downs: Tensor, dims: List[int]) -> Tensor:
   E = (self).experts(dims, )
   return torch.reshape(torch.permute(torch.view(downs, [E, (self).width(dims, ), -1]), [1, 0, 2]), [(self).width(dims, ), -1])
 
-# Inner activations times the gates of their experts; without a mixture as they are.
+# Scales each expert's activations by its routing weight. Returns the input unchanged for a single MLP.
 def gated(self: __torch__.Kernels, z_NW: Tensor, gate_NE: Tensor, dims: List[int]) -> Tensor:
   r = z_NW
   if (self).mixture_kind(dims, ) == 1:
@@ -19,7 +22,8 @@ def gated(self: __torch__.Kernels, z_NW: Tensor, gate_NE: Tensor, dims: List[int
     r = torch.view_as(torch.to(weighted, ops.prim.dtype(z_NW)), z_NW)
   return r
 
-# One mlp or softmoe_v1, both without senet: [out, first products of all experts (N x 2 W), gates (N x E)]; out = h1 + result.
+# Forward pass of a single MLP or softmoe_v1, both without senet.
+# Returns [h1 + the block's output, gate and up projections of all experts [N, 2 W], routing weights [N, E]].
 def dense(self: __torch__.Kernels, y_BSD: Tensor, h1_BSD: Tensor, parts: List[Tensor], dims: List[int]) -> List[Tensor]:
   D = (self).width(dims, )
   y_ND = torch.to(torch.view(y_BSD, [-1, D]), ops.prim.dtype(parts[0]))
@@ -37,7 +41,7 @@ def dense_forward(self: __torch__.Kernels, y_BSD: Tensor, h1_BSD: Tensor, matmul
   dims = (self).read_layout(layout, )
   return (self).dense(y_BSD, h1_BSD, (self).feed_forward_parts((self).matmul_parts(matmul, dims, ), ), dims, )
 
-# Stores the gradients of the dense part's parameters and returns that of y.
+# Backward pass of dense. Accumulates the parameter gradients and returns the gradient of y.
 def dense_backward(self: __torch__.Kernels, g_BSD: Tensor, h1_BSD: Tensor, r1: Tensor, both: Tensor, gate: Tensor, matmul: Tensor, plain: Tensor, sum_matmul: Tensor, mode: Tensor, layout: Tensor) -> Tensor:
   dims = (self).read_layout(layout, )
   D = (self).width(dims, )
@@ -79,13 +83,13 @@ def dense_backward(self: __torch__.Kernels, g_BSD: Tensor, h1_BSD: Tensor, r1: T
     dy = torch.add_(dy, (self).product_back(dlogits, torch.view(parts[2], [E, D]), dims, ))
   return torch.view_as(torch.to(dy, 6), g_BSD)
 
-# The other mixtures and senet, by autograd; matrices = the feed-forward part of the matmul vector.
+# Forward pass of senet and the other mixtures, which use autograd. matrices is the feed-forward slice of the matmul vector.
 def mixture_forward(self: __torch__.Kernels, y_BSD: Tensor, matrices: Tensor, plain: Tensor, layout: Tensor) -> Tensor:
   dims = (self).read_layout(layout, )
   parts = torch.split_with_sizes(matrices, (self).feed_forward_sizes(dims, ))
   return (self).mixture(y_BSD, parts, torch.slice((self).plain_parts(plain, dims, ), 2), dims, )
 
-# The graph from y, matrices and plain to out is consumed; returns the gradient of y.
+# Backpropagates from out to y, matrices and plain, and frees that graph. Returns the gradient of y.
 def mixture_backward(self: __torch__.Kernels, out: Tensor, y_BSD: Tensor, matrices: Tensor, plain: Tensor, g_BSD: Tensor, sum_matmul: Tensor, sum_plain: Tensor, mode: Tensor) -> Tensor:
   gs = torch.grad([out], [y_BSD, matrices, plain], annotate(List[Optional[Tensor]], [torch.to(g_BSD, ops.prim.dtype(out))]), None, False, True)
   total = torch.numel(sum_matmul)
@@ -103,7 +107,7 @@ def single_mlp(self: __torch__.Kernels, x: Tensor, parts: List[Tensor], dims: Li
   ends = torch.chunk((self).linear(z, torch.view(parts[1], [2 * D, I]), None, dims, ), 2, -1)
   return torch.mul(torch.silu(ends[0]), ends[1])
 
-# softmoe_v1 with senet: every token goes through every expert. The first stage of all experts is one product of width W.
+# softmoe_v1 with senet: every token passes through every expert. One matmul computes the first stage of all experts.
 def dense_mixture(self: __torch__.Kernels, x_BSD: Tensor, parts: List[Tensor], dims: List[int]) -> Tensor:
   D = (self).width(dims, )
   I = (self).inner_width(dims, )
@@ -123,7 +127,7 @@ def dense_mixture(self: __torch__.Kernels, x_BSD: Tensor, parts: List[Tensor], d
 def second_stage(self: __torch__.Kernels, z: Tensor, gate_DI: Tensor, down_DI: Tensor, dims: List[int]) -> Tensor:
   return torch.mul(torch.silu((self).linear(z, gate_DI, None, dims, )), (self).linear(z, down_DI, None, dims, ))
 
-# Each expert on its own slots: [B, Q, D] -> [B, Q, D], batched over experts.
+# Applies each expert to its own slots, batched over the experts: [B, Q, D] -> [B, Q, D].
 def experts_on_slots(self: __torch__.Kernels, slots_BQD: Tensor, parts: List[Tensor], dims: List[int]) -> Tensor:
   D = (self).width(dims, )
   I = (self).inner_width(dims, )
@@ -140,7 +144,8 @@ def experts_on_slots(self: __torch__.Kernels, slots_BQD: Tensor, parts: List[Ten
     y = (self).matmul(z, torch.transpose(torch.view(parts[1], [E, D, I]), 1, 2), dims, )
   return torch.reshape(torch.permute(torch.view(y, [E, B, P, D]), [1, 0, 2, 3]), [B, E * P, D])
 
-# softmoe_v2: parts[2] = score. Dispatch is normalised over the slots, combination over the positions, as the original has it.
+# softmoe_v2, with the score matrix in parts[2]. As in Steel-LLM, the dispatch weights are normalized over the slots, and the
+# combine weights over the positions.
 def scored_mixture(self: __torch__.Kernels, x_BSD: Tensor, parts: List[Tensor], dims: List[int]) -> Tensor:
   T = ops.prim.dtype(x_BSD)
   logits_BSQ = (self).matmul(x_BSD, torch.view(parts[2], [(self).width(dims, ), -1]), dims, )
@@ -152,7 +157,7 @@ def scored_mixture(self: __torch__.Kernels, x_BSD: Tensor, parts: List[Tensor], 
 def unit(self: __torch__.Kernels, x: Tensor, dim: int) -> Tensor:
   return torch.div(x, torch.clamp_min(torch.linalg_vector_norm(x, 2, [dim], True), 1e-12))
 
-# softmoe_v3: phi and scale are fp32. Tokens and phi have unit length, and it is the unit tokens that go to the slots.
+# softmoe_v3. phi and scale are fp32. Tokens and phi are L2-normalized, and the slots receive the normalized tokens.
 def cosine_mixture(self: __torch__.Kernels, y_BSD: Tensor, parts: List[Tensor], phi: Tensor, scale: Tensor, dims: List[int]) -> Tensor:
   T = ops.prim.dtype(parts[0])
   x_BSD = torch.to((self).unit(y_BSD, -1, ), T)

@@ -1,17 +1,20 @@
-# Flash attention, for bf16 on CUDA. All rows of a micro-batch form one list of N = B * S tokens, cut into sequences at bounds.
-# H heads, K key/value heads, E head size. Grouped heads are not repeated. Log-sum-exps are [H, N]. layer.ts describes parts.
-# The backward pass is deterministic only under libtorch's switch, which CudaLibtorch.java sets.
+# Variable-length flash attention, for bf16 on CUDA. A micro-batch is flattened to N = B * S tokens, and bounds (cu_seqlens)
+# splits them into sequences.
+# H query heads, K key/value heads, E head size. Key/value heads are not repeated. Log-sum-exps have shape [H, N].
+# See stretch in layer.ts for the format of parts.
+# The backward pass is deterministic only in libtorch's deterministic mode, which CudaLibtorch.java enables.
 
-# Not every GPU has the backward pass for larger heads.
+# Some GPUs do not support the backward pass for head sizes above 192.
 def uses_flash(self: __torch__.Kernels, heads: Tensor) -> bool:
   return ops.prim.is_cuda(heads) and ops.prim.dtype(heads) == 15 and torch.size(heads, -1) <= 192
 
-# [attended, log-sum-exps]. longest is at least 2: for a single query libtorch would switch to a layout for generation.
+# Returns [attention output, log-sum-exps]. longest is the maximum sequence length. It must be at least 2, because libtorch
+# switches to a decoding layout for a single query.
 def flash(self: __torch__.Kernels, qkv: List[Tensor], query_bounds: Tensor, key_bounds: Tensor, longest: int, causal: bool) -> List[Tensor]:
   out, lse, rng, unused, mask, = torch._flash_attention_forward(qkv[0], qkv[1], qkv[2], query_bounds, key_bounds, longest, longest, 0., causal, False)
   return [out, lse]
 
-# Gradients of query [N, H, E], and of key and value [N, K, E].
+# Returns the gradients of query [N, H, E], and of key and value [N, K, E].
 def flash_backward(self: __torch__.Kernels, g_NHE: Tensor, qkv: List[Tensor], out_NHE: Tensor, lse: Tensor, query_bounds: Tensor, key_bounds: Tensor, longest: int, causal: bool) -> List[Tensor]:
   no_dropout = torch.empty([2], dtype=4, device=ops.prim.device(g_NHE))
   dq, dk, dv, = torch._flash_attention_backward(g_NHE, qkv[0], qkv[1], qkv[2], out_NHE, lse, query_bounds, key_bounds, longest, longest, 0., causal, no_dropout, no_dropout)
@@ -24,11 +27,11 @@ def flash_operands(self: __torch__.Kernels, heads_BSHE: Tensor, dims: List[int])
   heads = torch.flatten(heads_BSHE, 0, 1)
   return [torch.slice(heads, 1, 0, H), torch.slice(heads, 1, H, H + K), torch.slice(heads, 1, H + K, H + 2 * K)]
 
-# Bounds of equally long sequences.
+# Returns the bounds for sequences of equal length.
 def even_bounds(self: __torch__.Kernels, sequences: int, length: int, like: Tensor) -> Tensor:
   return torch.arange(0, (sequences + 1) * length, length, dtype=3, device=ops.prim.device(like))
 
-# The parts as ranges of the N tokens, each [first query, end of queries, first key, end of keys].
+# Converts parts to ranges of the N flattened tokens, each [query start, query end, key start, key end].
 def token_ranges(self: __torch__.Kernels, parts: Optional[Tensor], S: int) -> List[List[int]]:
   ranges = annotate(List[List[int]], [])
   if parts is not None:
@@ -38,7 +41,8 @@ def token_ranges(self: __torch__.Kernels, parts: Optional[Tensor], S: int) -> Li
       torch.append(ranges, [row + p[5 * i + 1], row + p[5 * i + 2], row + p[5 * i + 3], row + p[5 * i + 4]])
   return ranges
 
-# Bounds of the causal call: each example is a sequence, and so is each row's padding. The copy does not wait for the device.
+# Returns the bounds for the causal call. Each example is a sequence, and so is each row's padding.
+# The copy to the device is non-blocking.
 def causal_bounds(self: __torch__.Kernels, ranges: List[List[int]], heads_BSHE: Tensor) -> Tensor:
   B = torch.size(heads_BSHE, 0)
   S = torch.size(heads_BSHE, 1)
@@ -57,15 +61,15 @@ def causal_bounds(self: __torch__.Kernels, ranges: List[List[int]], heads_BSHE: 
     r = torch.to(torch.tensor(bounds, dtype=3), ops.prim.device(heads_BSHE), 3, True, False)
   return r
 
-# As adds_keys.
+# The equivalent of adds_keys in layer.ts for token ranges.
 def range_adds_keys(self: __torch__.Kernels, ranges: List[List[int]], i: int) -> bool:
   return i > 0 and ranges[i][0] < ranges[i - 1][1]
 
 def range_of(self: __torch__.Kernels, qkv: List[Tensor], at: List[int]) -> List[Tensor]:
   return [torch.slice(qkv[0], 0, at[0], at[1]), torch.slice(qkv[1], 0, at[2], at[3]), torch.slice(qkv[2], 0, at[2], at[3])]
 
-# [attended (B, H, S, E), log-sum-exps]. Padding that attends to the example before it gets a call of its own, and so do
-# the answers that attend to a shared prompt.
+# Returns [attention output [B, H, S, E], log-sum-exps]. Two cases need an extra non-causal call: padding that attends to the
+# preceding example, and completions that attend to a shared prompt.
 def flash_attend(self: __torch__.Kernels, heads_BSHE: Tensor, parts: Optional[Tensor], dims: List[int]) -> List[Tensor]:
   S = torch.size(heads_BSHE, 1)
   longest = ops.prim.max(S, 2)
@@ -92,7 +96,7 @@ def flash_attend(self: __torch__.Kernels, heads_BSHE: Tensor, parts: Optional[Te
 def heads_first(self: __torch__.Kernels, x_NHE: Tensor, S: int) -> Tensor:
   return torch.transpose(torch.unflatten(x_NHE, 0, [-1, S]), 1, 2)
 
-# Gradients of query [B, H, S, E], and of key and value [B, K, S, E].
+# Returns the gradients of query [B, H, S, E], and of key and value [B, K, S, E].
 def flash_attend_backward(self: __torch__.Kernels, g_BHSE: Tensor, heads_BSHE: Tensor, attended: Tensor, lse: Tensor, parts: Optional[Tensor], dims: List[int]) -> List[Tensor]:
   S = torch.size(heads_BSHE, 1)
   longest = ops.prim.max(S, 2)
@@ -101,7 +105,7 @@ def flash_attend_backward(self: __torch__.Kernels, g_BHSE: Tensor, heads_BSHE: T
   out = torch.flatten(torch.transpose(attended, 1, 2), 0, 1)
   ranges = (self).token_ranges(parts, S, )
   bounds = (self).causal_bounds(ranges, heads_BSHE, )
-  # An infinite log-sum-exp makes a query's probabilities zero, which takes it out of the causal call.
+  # An infinite log-sum-exp makes a query's probabilities zero, which excludes the query from the causal call.
   causal_lse = lse
   if parts is not None:
     causal_lse = torch.clone(lse)

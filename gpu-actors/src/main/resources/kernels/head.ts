@@ -1,5 +1,6 @@
-# Final norm, product with the vocabulary and cross-entropy. N = B * S rows, C rows of one chunk, D width, V vocabulary.
-# Only C x V logits exist at a time; their gradient is written by hand. weight and more are the vocabulary's blocks of rows.
+# The final norm, the LM head and chunked cross-entropy. N = B * S rows, C rows per chunk, D hidden size, V vocabulary size.
+# Only C x V logits exist at a time, and their gradient is computed without autograd.
+# weight is the first row block of the LM head's matrix, and `more` has any further blocks.
 
 def head_norm(self: __torch__.Kernels, h_BSD: Tensor, gain: Tensor, eps: Tensor) -> List[Tensor]:
   r = (self).reciprocal_rms(h_BSD, eps, )
@@ -9,7 +10,7 @@ def head_norm_backward(self: __torch__.Kernels, gradient_ND: Tensor, h_BSD: Tens
   zero = torch.zeros([], dtype=6, device=ops.prim.device(h_BSD))
   return (self).norm_backward(torch.view_as(gradient_ND, h_BSD), h_BSD, r, gain, sum_gain, zero, mode, )
 
-# What the products read: the weights, or a copy in fp32 where bf16 products are made in fp32.
+# Returns the weights for the matmuls: an fp32 copy if bf16 matmuls run in fp32, and otherwise the weights themselves.
 def head_weights(self: __torch__.Kernels, weight: Tensor, layout: Tensor) -> Tensor:
   dims = (self).read_layout(layout, )
   r = weight
@@ -17,14 +18,14 @@ def head_weights(self: __torch__.Kernels, weight: Tensor, layout: Tensor) -> Ten
     r = torch.to(weight, 6)
   return r
 
-# Rows of x in the type T of the weights' values, as the products read them; narrow = [T is bf16 (1)].
+# Casts x to the dtype of weight_VD. narrow is 1 if the model's weights are bf16, in which case x is first rounded to bf16.
 def head_rows(self: __torch__.Kernels, x_CD: Tensor, weight_VD: Tensor, narrow: Tensor) -> Tensor:
   x = x_CD
   if int(narrow) == 1:
     x = torch.to(x_CD, 15)
   return torch.to(x, ops.prim.dtype(weight_VD))
 
-# The product is rounded to the type of the weights' values, everything after it is fp32.
+# Returns the logits for one block. The matmul's result is rounded to the model's weight dtype, and later steps are fp32.
 def block_logits(self: __torch__.Kernels, x_CD: Tensor, weight_VD: Tensor, scale: float, narrow: Tensor) -> Tensor:
   x = (self).head_rows(x_CD, weight_VD, narrow, )
   if ops.prim.dtype(weight_VD) == 6:
@@ -49,7 +50,8 @@ def chunk_logits(self: __torch__.Kernels, x_CD: Tensor, weights: List[Tensor], s
     logits = torch.cat(blocks, 1)
   return logits
 
-# sum = mode * sum + factor x, in fp32. CUDA does it in one pass. That rounds differently, so a CPU keeps its three.
+# sum = mode * sum + factor * x, in fp32. CUDA uses one fused pass.
+# That rounds differently, so the CPU keeps three separate passes.
 def store_scaled(self: __torch__.Kernels, sum: Tensor, x: Tensor, factor: float, mode: Tensor) -> Tensor:
   if ops.prim.is_cuda(sum):
     if int(mode) == 0:
@@ -59,8 +61,8 @@ def store_scaled(self: __torch__.Kernels, sum: Tensor, x: Tensor, factor: float,
     r = (self).store(sum, torch.mul(torch.to(x, 6), factor), mode, )
   return r
 
-# Given the gradient of the logits: sums = mode * sums + factor g^T x. Returns g w, the gradient of x without the factor.
-# The sums of a frozen vocabulary are empty.
+# Given the gradient g of the logits, accumulates sums = mode * sums + factor g^T x.
+# Returns g @ w, the gradient of x without the factor. sums has empty tensors if the LM head is frozen.
 def chunk_backward(self: __torch__.Kernels, g_CV: Tensor, x_CD: Tensor, weights: List[Tensor], sums: List[Tensor], factor: float, mode: Tensor, narrow: Tensor) -> Tensor:
   x = (self).head_rows(x_CD, weights[0], narrow, )
   whole = (self).head_rows(g_CV, weights[0], narrow, )
@@ -81,8 +83,9 @@ def chunk_backward(self: __torch__.Kernels, g_CV: Tensor, x_CD: Tensor, weights:
     first = end
   return dx
 
-# Of each row the loss without its z part, (1 - e) nll + e mean(-log p), and the log-sum-exp. The logits become probabilities
-# in their own memory, which is the largest there is; the largest probability says the sum: 1 / sum(exp(logit - max)).
+# Returns [loss, log-sum-exp] for each row. The loss is (1 - e) nll + e mean(-log p), with label smoothing e and no z-loss.
+# The softmax overwrites the logits, because they are the largest tensor. The log-sum-exp is recovered from the largest
+# probability, which equals 1 / sum(exp(logit - max)).
 def chunk_loss(self: __torch__.Kernels, logits: Tensor, index: Tensor, smoothing: float) -> List[Tensor]:
   most_C1 = torch.amax(logits, [-1], True)
   target_C1 = torch.gather(logits, 1, index)
@@ -97,10 +100,11 @@ def chunk_loss(self: __torch__.Kernels, logits: Tensor, index: Tensor, smoothing
     loss_C1 = torch.add(torch.mul(loss_C1, 1. - smoothing), torch.mul(flat_C1, smoothing))
   return [loss_C1, lse_C1]
 
-# rows = [first, end, ignored target, mode]; mode 0 overwrites sum_weight.
+# Computes the loss and gradients of one chunk, and adds the summed loss to loss_sum (fp64).
+# rows = [first, end, ignore index, mode]. Mode 0 overwrites sum_weight, and mode 1 adds to it.
 # factors = [gradient of the loss sum, label smoothing e, z-loss z, logit scale].
-# Loss of a row: (1 - e) nll + e mean(-log p) + z lse^2; its gradient: p (1 + 2 z lse) - (1 - e) onehot - e / V.
-# Rows with the ignored target have no loss and no gradient. Adds the loss sum to loss_sum (fp64).
+# A row's loss is (1 - e) nll + e mean(-log p) + z lse^2, and its gradient is p (1 + 2 z lse) - (1 - e) onehot - e / V.
+# Rows whose target is the ignore index have no loss and no gradient.
 def head_chunk(self: __torch__.Kernels, x_BSD: Tensor, weight: Tensor, targets_BS: Tensor, gradient_ND: Tensor, sum_weight: Tensor, loss_sum: Tensor, rows: Tensor, factors: Tensor, narrow: Tensor, more: Optional[List[Tensor]]=None) -> Tensor:
   D = torch.size(x_BSD, -1)
   first = int(rows[0])
@@ -124,9 +128,9 @@ def head_chunk(self: __torch__.Kernels, x_BSD: Tensor, weight: Tensor, targets_B
   torch.add_(loss_sum, torch.sum(torch.to(torch.masked_fill(loss_C1, ignored_C1, 0.), 7)))
   if smoothing != 0.:
     torch.sub_(g_CV, smoothing / torch.size(g_CV, 1))
-  # One element of each row: no two additions meet, and their order makes no difference on any device.
+  # This updates one element per row, so no additions collide and the result is deterministic on any device.
   torch.scatter_add_(g_CV, 1, index, torch.full([end - first, 1], smoothing - 1., dtype=6, device=ops.prim.device(g_CV)))
-  # The factor of a row goes into the two small operands of the products instead of the wide one.
+  # Apply each row's factor to the two small [C, D] tensors instead of the large [C, V] gradient.
   factor = float(factors[0]) * float(factors[3])
   counted = torch.to(torch.bitwise_not(ignored_C1), 6)
   dx = (self).chunk_backward(g_CV, torch.mul(x_CD, counted), weights, sums, factor, rows[3], narrow, )
@@ -139,7 +143,7 @@ def head_gradient_rows(self: __torch__.Kernels, x_BSD: Tensor) -> Tensor:
 def zero_sum(self: __torch__.Kernels, x: Tensor) -> Tensor:
   return torch.zeros([], dtype=7, device=ops.prim.device(x))
 
-# Loss sum of one chunk without gradients.
+# Adds the loss of one chunk to loss_sum, without computing gradients.
 def head_loss(self: __torch__.Kernels, x_BSD: Tensor, weight: Tensor, targets_BS: Tensor, loss_sum: Tensor, rows: Tensor, factors: Tensor, narrow: Tensor, more: Optional[List[Tensor]]=None) -> Tensor:
   D = torch.size(x_BSD, -1)
   x_CD = torch.slice(torch.view(x_BSD, [-1, D]), 0, int(rows[0]), int(rows[1]))
@@ -150,7 +154,7 @@ def head_loss(self: __torch__.Kernels, x_BSD: Tensor, weight: Tensor, targets_BS
   nll = (self).chunk_loss(logits, index, 0., )[0]
   return torch.add_(loss_sum, torch.sum(torch.to(torch.masked_fill(nll, torch.unsqueeze(ignored, 1), 0.), 7)))
 
-# Writes rows first .. end of the logits [N, V].
+# Writes the rows [first, end) of the logits [N, V].
 def head_logits(self: __torch__.Kernels, x_BSD: Tensor, weight: Tensor, logits_NV: Tensor, rows: Tensor, narrow: Tensor, more: Optional[List[Tensor]]=None) -> Tensor:
   D = torch.size(x_BSD, -1)
   first = int(rows[0])
@@ -159,7 +163,7 @@ def head_logits(self: __torch__.Kernels, x_BSD: Tensor, weight: Tensor, logits_N
   logits = (self).chunk_logits(x_CD, (self).row_blocks(weight, more, 0, 1, D, ), 1., narrow, )
   return torch.copy_(torch.slice(logits_NV, 0, first, end), logits)
 
-# Writes the log-probabilities of the targets of rows first .. end into [N].
+# Writes the target log-probabilities of the rows [first, end) into log_probs_N.
 def head_log_probs(self: __torch__.Kernels, x_BSD: Tensor, weight: Tensor, targets_BS: Tensor, log_probs_N: Tensor, rows: Tensor, narrow: Tensor, more: Optional[List[Tensor]]=None) -> Tensor:
   D = torch.size(x_BSD, -1)
   first = int(rows[0])
@@ -170,8 +174,9 @@ def head_log_probs(self: __torch__.Kernels, x_BSD: Tensor, weight: Tensor, targe
   nll = (self).chunk_loss(logits, index, 0., )[0]
   return torch.copy_(torch.slice(log_probs_N, 0, first, end), torch.neg(torch.squeeze(nll, 1)))
 
-# What the model thinks of S tokens, given its output behind the token before them and behind all of them but the last:
-# [S, 1 + 2 A], the log-probability of each, then those of the A most likely ones, then these tokens.
+# Returns the logprobs of S tokens with their top A alternatives. before_11D is the hidden state of the preceding token, and
+# h_1SD has those of the S tokens, of which the last is unused.
+# The result is [S, 1 + 2 A]: each token's log-probability, the top A log-probabilities, and the top A token ids.
 def head_alternatives(self: __torch__.Kernels, before_11D: Tensor, h_1SD: Tensor, gain: Tensor, weight: Tensor, targets_1S: Tensor, count: Tensor, narrow: Tensor, eps: Tensor, more: Optional[List[Tensor]]=None) -> Tensor:
   D = torch.size(h_1SD, -1)
   S = torch.size(h_1SD, 1)
@@ -179,7 +184,7 @@ def head_alternatives(self: __torch__.Kernels, before_11D: Tensor, h_1SD: Tensor
   x = (self).normed(h, (self).reciprocal_rms(h, eps, ), gain, )
   C = S
   if ops.prim.is_cuda(x):
-    # A GPU reads long chunks of a prompt. DecodingPlan.java counts on this bound.
+    # A GPU prefills long chunks, so limit the rows of logits. DecodingPlan.java relies on this bound.
     C = 256
   rows = torch.split(torch.view(x, [-1, D]), C)
   targets = torch.split(torch.view(targets_1S, [-1, 1]), C)
@@ -191,16 +196,16 @@ def head_alternatives(self: __torch__.Kernels, before_11D: Tensor, h_1SD: Tensor
     torch.append(found, torch.cat([torch.neg(losses[0]), torch.sub(best, losses[1]), torch.to(ids, 6)], 1))
   return torch.cat(found, 0)
 
-# The rows of x at one position per sequence: [B, S, D] -> [B, 1, D].
+# Returns the last position of each sequence: [B, S, D] -> [B, 1, D].
 def last_rows(self: __torch__.Kernels, h_BSD: Tensor) -> Tensor:
   S = torch.size(h_BSD, 1)
   return torch.clone(torch.slice(h_BSD, 1, S - 1, S), memory_format=0)
 
-# Some of the B * S rows as one sequence: [B, S, D] -> [1, K, D].
+# Gathers K of the B * S rows into one sequence: [B, S, D] -> [1, K, D].
 def take_rows(self: __torch__.Kernels, h_BSD: Tensor, index_K: Tensor) -> Tensor:
   return torch.unsqueeze(torch.index_select(torch.view(h_BSD, [-1, torch.size(h_BSD, -1)]), 0, index_K), 0)
 
-# The gradient of take_rows: zero but for the rows that were taken. No row is taken twice.
+# Backward pass of take_rows. Unselected rows get a zero gradient. The indices must be unique.
 def take_rows_backward(self: __torch__.Kernels, gradient_1KD: Tensor, index_K: Tensor, h_BSD: Tensor) -> Tensor:
   D = torch.size(h_BSD, -1)
   gradient_BSD = torch.zeros_like(h_BSD, dtype=ops.prim.dtype(gradient_1KD))

@@ -1,5 +1,6 @@
-# The bf16 KV caches of all sequences on a GPU; see KvPool.java. A layer's pool is [T, 2 K, E]: for each of T positions the
-# key heads, then the value heads. B rows, S new positions of each, H heads, K key/value heads, G = H / K, E head size.
+# The pooled bf16 KV cache of all sequences on a GPU. See KvPool.java.
+# A layer's pool is [T, 2 K, E]: each of the T positions has the key heads, then the value heads.
+# B rows, S new positions per row, H query heads, K key/value heads, G = H / K, E head size.
 
 def pool_layer(self: __torch__.Kernels, shape: Tensor, like: Tensor) -> Tensor:
   return torch.empty(annotate(List[int], shape.tolist()), dtype=15, device=ops.prim.device(like))
@@ -11,7 +12,7 @@ def pool_write(self: __torch__.Kernels, pool: Tensor, views: List[Tensor], sourc
   torch.append(views, pool)
   return views[-1]
 
-# ranges has [first position in target, first position in source, positions] for each copy. The ranges must not overlap.
+# ranges has [target start, source start, length] for each copy. The ranges must not overlap.
 def pool_copy(self: __torch__.Kernels, target: Tensor, source: Tensor, ranges: Tensor) -> Tensor:
   r = annotate(List[int], ranges.tolist())
   targets = annotate(List[Tensor], [])
@@ -21,7 +22,8 @@ def pool_copy(self: __torch__.Kernels, target: Tensor, source: Tensor, ranges: T
     torch.append(sources, torch.narrow(source, 0, r[3 * i + 1], r[3 * i + 2]))
   return (self).pool_write(target, targets, sources, )
 
-# Writes the new keys and values of row b from position ends[b] on. An indexed copy would sort its indices in deterministic mode.
+# Writes the new keys and values of row b, starting at position ends[b].
+# Avoids an indexed copy, which would sort its indices in deterministic mode.
 def pool_append(self: __torch__.Kernels, pool: Tensor, new_BSKE: Tensor, ends: Tensor) -> Tensor:
   at = annotate(List[int], ends.tolist())
   S = torch.size(new_BSKE, 1)
@@ -35,14 +37,15 @@ def pool_append(self: __torch__.Kernels, pool: Tensor, new_BSKE: Tensor, ends: T
     filled = pool
   return filled
 
-# bounds is int32 [3, B + 1]: the bounds of the rows' queries, each row's first position in the pool, and its number of keys.
-# For max_q = 1, flash attention would split the keys according to the batch, and a row's bits would depend on the other rows.
+# bounds is int32 [3, B + 1]: the cumulative query lengths, each row's start in the pool, and each row's number of keys.
+# max_q is at least 2. With 1, flash attention would split the keys according to the batch, and a row's rounding would depend
+# on the other rows.
 def pool_flash(self: __torch__.Kernels, query: Tensor, pool: Tensor, bounds: Tensor, queries: int, causal: bool) -> Tensor:
   kv = torch.chunk(pool, 2, 1)
   out, lse, rng, unused, mask, = torch._flash_attention_forward(query, kv[0], kv[1], bounds[0], bounds[1], ops.prim.max(queries, 2), torch.size(pool, 0), 0., causal, False, seqused_k=torch.slice(bounds[2], 0, 0, -1))
   return out
 
-# Attention [B, H, S, E] of one new position in each row, or of several in a single row.
+# Returns the attention output [B, H, S, E] for one new position per row (decode), or for several in a single row (prefill).
 def attend_pooled(self: __torch__.Kernels, heads_BSHE: Tensor, ends: Tensor, pool: Tensor, bounds: Tensor, dims: List[int]) -> Tensor:
   H = (self).query_heads(dims, )
   K = (self).kv_heads(dims, )
@@ -51,7 +54,7 @@ def attend_pooled(self: __torch__.Kernels, heads_BSHE: Tensor, ends: Tensor, poo
   query = torch.slice(heads_BSHE, 2, 0, H)
   filled = (self).pool_append(pool, torch.slice(heads_BSHE, 2, H, H + 2 * K), ends, )
   if S == 1:
-    # The query heads of a key head act as its positions, so that each key is read once.
+    # Treat the query heads of each key/value head as query positions, so that each key is read once.
     G = H // K
     grouped = torch.reshape(torch.transpose(torch.reshape(query, [B, K, G, -1]), 1, 2), [B * G, K, -1])
     out = (self).pool_flash(grouped, filled, bounds, G, False, )

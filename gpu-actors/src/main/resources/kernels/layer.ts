@@ -1,9 +1,11 @@
-# One decoder layer with grouped-query attention: forward and backward, both by hand but for the mixtures' feed-forward part.
-# B sequences, S positions, N = B * S, T cached positions, D width, H heads, K key/value heads, E head size, I inner width of an mlp.
-# layout.ts describes dims and the parts of the vectors matmul and plain. The residual stream is fp32.
+# One decoder layer with grouped-query attention. The backward pass is explicit, except that some feed-forward variants use
+# autograd. The residual stream is fp32.
+# B sequences, S positions, N = B * S, T cached positions, D hidden size, H query heads, K key/value heads, E head size, I
+# intermediate size of an MLP.
+# layout.ts describes dims and the parts of the flat vectors matmul and plain.
 
-# In place: (x1, x2) -> (x1 cos - sign x2 sin, x2 cos + sign x1 sin), x1 and x2 the halves of a head; -1 turns back.
-# cos and sin are [S, E], or [B, S, E] where each row has positions of its own.
+# Applies RoPE in place: (x1, x2) -> (x1 cos - sign x2 sin, x2 cos + sign x1 sin), with x1 and x2 the halves of a head.
+# sign = -1 inverts the rotation. cos and sin are [S, E], or [B, S, E] if each row has its own positions.
 def turn(self: __torch__.Kernels, x_BSHE: Tensor, cos_SE: Tensor, sin_SE: Tensor, sign: float) -> Tensor:
   T = ops.prim.dtype(x_BSHE)
   x = torch.chunk(x_BSHE, 2, -1)
@@ -13,8 +15,9 @@ def turn(self: __torch__.Kernels, x_BSHE: Tensor, cos_SE: Tensor, sin_SE: Tensor
   second = torch.addcmul_(torch.mul_(x[1], cos), x[0], sin, value=sign)
   return torch.copy_(x[0], first)
 
-# QK-norm: [factors, heads]. The factors are r with the reciprocal root mean square of each query and key head after it,
-# [B, S, 1 + H + K]. The heads are followed by query and key as they were before the norm, [B, S, H + 2 K + H + K, E].
+# Applies QK-norm, and returns [factors, heads].
+# factors [B, S, 1 + H + K]: r, followed by the reciprocal RMS of each query and key head.
+# heads [B, S, H + 2 K + H + K, E]: the normalized query and key, the value, and then query and key before the norm.
 def normalized_heads(self: __torch__.Kernels, r_BS1: Tensor, all_BSHE: Tensor, gains: List[Tensor], dims: List[int], eps: Tensor) -> List[Tensor]:
   H = (self).query_heads(dims, )
   K = (self).kv_heads(dims, )
@@ -27,7 +30,7 @@ def normalized_heads(self: __torch__.Kernels, r_BS1: Tensor, all_BSHE: Tensor, g
   heads = torch.cat([torch.to(x, ops.prim.dtype(all_BSHE)), torch.slice(all_BSHE, 2, H + K), before], 2)
   return [torch.cat([r_BS1, torch.squeeze(r_BSH1, 3)], 2), heads]
 
-# In place: the gradient of heads first .. end after their norm becomes that before it. Stores the gradient of their gain.
+# QK-norm backward for the heads [first, end). Updates dheads in place, and accumulates the gradient of gain.
 def normalized_heads_backward(self: __torch__.Kernels, dheads: Tensor, heads_BSHE: Tensor, factors: Tensor, first: int, end: int, gain: Tensor, sum_gain: Tensor, mode: Tensor) -> Tensor:
   kept = torch.size(dheads, 2)
   d = torch.slice(dheads, 2, first, end)
@@ -36,15 +39,15 @@ def normalized_heads_backward(self: __torch__.Kernels, dheads: Tensor, heads_BSH
   zero = torch.zeros([], dtype=6, device=ops.prim.device(dheads))
   return torch.copy_(d, (self).norm_backward(torch.contiguous(torch.to(d, 6)), x, r, gain, sum_gain, zero, mode, ))
 
-# [r, heads]: the reciprocal root mean squares of h, and query, key and value of all heads, [B, S, H + 2 K, E]. Query and key
-# are turned. With QK-norm both results are longer, as normalized_heads says.
+# Applies the input norm, the QKV projection and RoPE. Returns [r, heads]: the reciprocal RMS of h, and the query, key and
+# value heads as [B, S, H + 2 K, E]. With QK-norm both results are extended, see normalized_heads.
 def attention_before(self: __torch__.Kernels, h_BSD: Tensor, parts: List[Tensor], gains: List[Tensor], cos: Tensor, sin: Tensor, dims: List[int], eps: Tensor) -> List[Tensor]:
   r_BS1 = (self).reciprocal_rms(h_BSD, eps, )
   x = torch.to((self).normed(h_BSD, r_BS1, gains[0], ), ops.prim.dtype(parts[0]))
   qkv = (self).linear(x, torch.view(parts[0], [-1, (self).width(dims, )]), (self).present(parts[1], ), dims, )
   return (self).finished_heads(r_BS1, qkv, gains, cos, sin, dims, eps, )
 
-# The part of attention_before that follows the product.
+# The steps of attention_before after the QKV projection: optional QK-norm, then RoPE.
 def finished_heads(self: __torch__.Kernels, r_BS1: Tensor, qkv: Tensor, gains: List[Tensor], cos: Tensor, sin: Tensor, dims: List[int], eps: Tensor) -> List[Tensor]:
   H = (self).query_heads(dims, )
   K = (self).kv_heads(dims, )
@@ -56,7 +59,8 @@ def finished_heads(self: __torch__.Kernels, r_BS1: Tensor, qkv: Tensor, gains: L
   turned = (self).turn(torch.slice(results[1], 2, 0, H + K), cos, sin, 1., )
   return [results[0], results[1]]
 
-# Query [B, H, S, E], key and value [B, H, S, E]: key or value head k serves query heads k * groups .. (k + 1) * groups - 1.
+# Returns query, key and value, each [B, H, S, E].
+# Key/value head k is repeated for the query heads k * groups .. (k + 1) * groups - 1.
 def query_key_value(self: __torch__.Kernels, heads_BSHE: Tensor, dims: List[int]) -> List[Tensor]:
   H = (self).query_heads(dims, )
   K = (self).kv_heads(dims, )
@@ -76,7 +80,7 @@ def repeat_heads(self: __torch__.Kernels, x: Tensor, groups: int) -> Tensor:
     r = torch.reshape(wide, [s[0], s[1] * groups, s[2], s[3]])
   return r
 
-# [B, S, H, E] -> [B, S, K, E].
+# Sums over each group of query heads, as the backward pass of repeat_heads: [B, S, H, E] -> [B, S, K, E].
 def add_groups(self: __torch__.Kernels, x_BSHE: Tensor, kv: int) -> Tensor:
   s = torch.size(x_BSHE)
   r = x_BSHE
@@ -84,12 +88,13 @@ def add_groups(self: __torch__.Kernels, x_BSHE: Tensor, kv: int) -> Tensor:
     r = torch.sum(torch.view(x_BSHE, [s[0], s[1], kv, s[2] // kv, s[3]]), [3])
   return r
 
-# h + attended o.
+# Applies the output projection and adds the residual h.
 def add_attended(self: __torch__.Kernels, h_BSD: Tensor, attended_BHSE: Tensor, parts: List[Tensor], dims: List[int]) -> Tensor:
   o = torch.to(torch.reshape(torch.transpose(attended_BHSE, 1, 2), [torch.size(h_BSD, 0), torch.size(h_BSD, 1), -1]), ops.prim.dtype(parts[2]))
   return (self).add_linear(h_BSD, o, torch.view(parts[2], [(self).width(dims, ), -1]), (self).present(parts[3], ), dims, )
 
-# Attention of [B, H, S, E], causal or to all keys: [attended, log-sum-exps]. Log-sum-exps are as the device's backward pass wants them.
+# Causal or full attention on [B, H, S, E]. Returns [attention output, log-sum-exps].
+# The log-sum-exps have the layout that the device's backward kernel expects.
 def attend(self: __torch__.Kernels, query: Tensor, key: Tensor, value: Tensor, causal: bool) -> List[Tensor]:
   if ops.prim.is_cuda(query):
     q = torch.transpose(query, 1, 2)
@@ -102,7 +107,8 @@ def attend(self: __torch__.Kernels, query: Tensor, key: Tensor, value: Tensor, c
     r = [out, lse]
   return r
 
-# Gradients of query, key and value, [B, H, S, E]. On CUDA a single split over the keys: several would be added up in any order.
+# Returns the gradients of query, key and value, each [B, H, S, E].
+# CUDA uses a single split over the keys, because several splits would be summed in a nondeterministic order.
 def attend_backward(self: __torch__.Kernels, g_BHSE: Tensor, qkv: List[Tensor], attended: Tensor, lse: Tensor, causal: bool) -> List[Tensor]:
   if ops.prim.is_cuda(g_BHSE):
     S = torch.size(attended, 2)
@@ -120,10 +126,12 @@ def attend_backward(self: __torch__.Kernels, g_BHSE: Tensor, qkv: List[Tensor], 
     r = [dq, dk, dv]
   return r
 
-# Examples that share a row do not see each other, and what mixes all positions must not see padding: then parts has one entry
-# [row, first query, end of queries, first key, end of keys] for each stretch that attends by itself. It is causal where queries
-# and keys begin together. Queries without a part attend to nothing. A part may also add keys to the queries of the parts
-# directly before it: so the answers of a group attend to their shared prompt.
+# Returns a view of one attention segment's queries (keys = 0) or keys (keys = 1).
+# Segments keep packed examples from attending to each other, and hide padding from layers that mix all positions. parts has
+# five integers per segment: [row, query start, query end, key start, key end].
+# A segment is causal if its queries and keys start at the same position. Queries outside all segments attend to nothing. A
+# segment may also add keys to the queries of the directly preceding segments, which lets the completions of a group attend to
+# their shared prompt.
 def stretch(self: __torch__.Kernels, x_BHSE: Tensor, parts: Tensor, part: int, keys: int) -> Tensor:
   row = int(parts[5 * part])
   first = int(parts[5 * part + 1 + 2 * keys])
@@ -136,8 +144,8 @@ def together(self: __torch__.Kernels, parts: Tensor, part: int) -> bool:
 def adds_keys(self: __torch__.Kernels, parts: Tensor, part: int) -> bool:
   return part > 0 and int(parts[5 * part]) == int(parts[5 * part - 5]) and int(parts[5 * part + 1]) < int(parts[5 * part - 3])
 
-# In place: attention to some keys, [.., S, E] with log-sum-exps [.., S], becomes attention to these and further keys. Given the
-# merged results, the backward pass of each set of keys computes its share of the gradients.
+# Merges attention over additional keys into attended [.., S, E] and its log-sum-exps [.., S], in place.
+# Given the merged results, the backward pass of each set of keys computes that set's share of the gradients.
 def merge_attention(self: __torch__.Kernels, attended: Tensor, lse: Tensor, more: Tensor, more_lse: Tensor) -> Tensor:
   share = torch.unsqueeze(torch.sigmoid(torch.sub(more_lse, lse)), -1)
   torch.copy_(attended, torch.lerp(torch.to(attended, 6), torch.to(more, 6), share))
@@ -165,7 +173,7 @@ def attend_apart_backward(self: __torch__.Kernels, g_BHSE: Tensor, qkv: List[Ten
     own = [(self).stretch(qkv[0], parts, i, 0, ), (self).stretch(qkv[1], parts, i, 1, ), (self).stretch(qkv[2], parts, i, 1, )]
     lse = torch.contiguous((self).stretch(lse_BHS, parts, i, 0, ))
     if ops.prim.is_cuda(lse):
-      # as its forward pass left them: filled up to a multiple of 32
+      # Restore the layout of the CUDA forward pass, which pads the log-sum-exps to a multiple of 32.
       lse = torch.constant_pad_nd(lse, [0, (32 - torch.size(lse, 2) % 32) % 32], inf)
     g = (self).stretch(g_BHSE, parts, i, 0, )
     d = (self).attend_backward(g, own, (self).stretch(attended, parts, i, 0, ), lse, (self).together(parts, i, ), )
@@ -179,8 +187,8 @@ def attention_behind(self: __torch__.Kernels, h_BSD: Tensor, before: List[Tensor
   y = (self).normed(h1, r1, gains[1], )
   return [h1, y, before[0], before[1], attention[0], attention[1], r1]
 
-# Attention and the norm after it: [h1, y, r, heads, attended, log-sum-exps, r1]. h1 = h + attention, y = its norm; r and r1 are
-# the reciprocal root mean squares of h and h1.
+# Runs attention and the post-attention norm. Returns [h1, y, r, heads, attention output, log-sum-exps, r1].
+# h1 = h + attention, and y = norm(h1). r and r1 are the reciprocal RMS of h and h1.
 def attention_forward(self: __torch__.Kernels, h_BSD: Tensor, matmul: Tensor, plain: Tensor, cos: Tensor, sin: Tensor, layout: Tensor, eps: Tensor) -> List[Tensor]:
   dims = (self).read_layout(layout, )
   weights = (self).matmul_parts(matmul, dims, )
@@ -193,7 +201,7 @@ def attention_forward(self: __torch__.Kernels, h_BSD: Tensor, matmul: Tensor, pl
     attention = (self).attend(qkv[0], qkv[1], qkv[2], True, )
   return (self).attention_behind(h_BSD, before, attention, weights, gains, dims, eps, )
 
-# The same for rows in parts.
+# Like attention_forward, for rows that parts divides into segments.
 def apart_forward(self: __torch__.Kernels, h_BSD: Tensor, matmul: Tensor, plain: Tensor, cos: Tensor, sin: Tensor, layout: Tensor, eps: Tensor, parts: Tensor) -> List[Tensor]:
   dims = (self).read_layout(layout, )
   weights = (self).matmul_parts(matmul, dims, )
@@ -205,7 +213,8 @@ def apart_forward(self: __torch__.Kernels, h_BSD: Tensor, matmul: Tensor, plain:
     attention = (self).attend_apart((self).query_key_value(before[1], dims, ), parts, )
   return (self).attention_behind(h_BSD, before, attention, weights, gains, dims, eps, )
 
-# Given the gradients of the layer's output and of y: that of h1 [B, S, D] and that of what attention gave [B, H, S, E].
+# Backward pass of the post-attention norm and the output projection, given the gradients of the layer's output and of y.
+# Returns the gradients of h1 [B, S, D] and of the attention output [B, H, S, E].
 def attended_gradients(self: __torch__.Kernels, g_BSD: Tensor, dy_BSD: Tensor, h1_BSD: Tensor, attended: Tensor, r1: Tensor, parts: List[Tensor], gains: List[Tensor], sums: List[Tensor], gain_sums: List[Tensor], mode: Tensor, dims: List[int]) -> List[Tensor]:
   D = (self).width(dims, )
   T = ops.prim.dtype(parts[0])
@@ -217,7 +226,8 @@ def attended_gradients(self: __torch__.Kernels, g_BSD: Tensor, dy_BSD: Tensor, h
   do_ND = torch.to((self).product_back(dh1_ND, torch.view(parts[2], [D, -1]), dims, ), ops.prim.dtype(attended))
   return [dh1, torch.transpose(torch.view(do_ND, torch.size(torch.transpose(attended, 1, 2))), 1, 2)]
 
-# Given the gradients of query, key and value: that of the product which made them, [N, (H + 2 K) E]. Stores those of QK-norm's gains.
+# Backpropagates the gradients of query, key and value through RoPE and QK-norm, and accumulates the gradients of the QK-norm
+# gains. Returns the gradient of the QKV projection's output, [N, (H + 2 K) E].
 def projection_gradient(self: __torch__.Kernels, d: List[Tensor], factors: Tensor, heads_BSHE: Tensor, gains: List[Tensor], cos: Tensor, sin: Tensor, sum_query: Tensor, sum_key: Tensor, mode: Tensor, dims: List[int]) -> Tensor:
   H = (self).query_heads(dims, )
   K = (self).kv_heads(dims, )
@@ -231,7 +241,8 @@ def projection_gradient(self: __torch__.Kernels, d: List[Tensor], factors: Tenso
     key = (self).normalized_heads_backward(dheads, heads_BSHE, factors, H, H + K, gains[5], sum_key, mode, )
   return torch.view(dheads, [torch.size(dheads, 0) * torch.size(dheads, 1), -1])
 
-# Given the gradients of h1 and of query, key and value: stores those of their parameters and returns that of h.
+# Backward pass of attention_before, given the gradients of h1 and of query, key and value.
+# Accumulates the parameter gradients and returns the gradient of h.
 def heads_backward(self: __torch__.Kernels, dh1: Tensor, d: List[Tensor], h_BSD: Tensor, factors: Tensor, heads_BSHE: Tensor, parts: List[Tensor], gains: List[Tensor], cos: Tensor, sin: Tensor, sums: List[Tensor], gain_sums: List[Tensor], mode: Tensor, dims: List[int]) -> Tensor:
   D = (self).width(dims, )
   T = ops.prim.dtype(parts[0])
@@ -243,7 +254,8 @@ def heads_backward(self: __torch__.Kernels, dh1: Tensor, d: List[Tensor], h_BSD:
   dx = torch.view_as(torch.to((self).product_back(d_NO, torch.view(parts[0], [-1, D]), dims, ), 6), h_BSD)
   return (self).norm_backward(dx, h_BSD, r, gains[0], gain_sums[0], dh1, mode, )
 
-# Given the gradients of the layer's output and of y, stores those of the attention's parameters and returns that of h.
+# Backward pass of attention_forward, given the gradients of the layer's output and of y.
+# Accumulates the parameter gradients and returns the gradient of h.
 def attention_backward(self: __torch__.Kernels, g_BSD: Tensor, dy_BSD: Tensor, h_BSD: Tensor, h1_BSD: Tensor, r: Tensor, heads_BSHE: Tensor, attended: Tensor, lse: Tensor, r1: Tensor, matmul: Tensor, plain: Tensor, cos: Tensor, sin: Tensor, sum_matmul: Tensor, sum_plain: Tensor, mode: Tensor, layout: Tensor) -> Tensor:
   dims = (self).read_layout(layout, )
   weights = (self).matmul_parts(matmul, dims, )
@@ -259,7 +271,7 @@ def attention_backward(self: __torch__.Kernels, g_BSD: Tensor, dy_BSD: Tensor, h
     d = (self).attend_backward(do_BHSE, (self).query_key_value(heads_BSHE, dims, ), attended, lse, True, )
   return (self).heads_backward(dh1, d, h_BSD, r, heads_BSHE, weights, gains, cos, sin, sums, gain_sums, mode, dims, )
 
-# The same for rows in parts.
+# Like attention_backward, for rows that parts divides into segments.
 def apart_backward(self: __torch__.Kernels, g_BSD: Tensor, dy_BSD: Tensor, h_BSD: Tensor, h1_BSD: Tensor, r: Tensor, heads_BSHE: Tensor, attended: Tensor, lse: Tensor, r1: Tensor, matmul: Tensor, plain: Tensor, cos: Tensor, sin: Tensor, sum_matmul: Tensor, sum_plain: Tensor, mode: Tensor, layout: Tensor, parts: Tensor) -> Tensor:
   dims = (self).read_layout(layout, )
   weights = (self).matmul_parts(matmul, dims, )
@@ -275,8 +287,8 @@ def apart_backward(self: __torch__.Kernels, g_BSD: Tensor, dy_BSD: Tensor, h_BSD
     d = (self).attend_apart_backward(do_BHSE, (self).query_key_value(heads_BSHE, dims, ), attended, lse, parts, )
   return (self).heads_backward(dh1, d, h_BSD, r, heads_BSHE, weights, gains, cos, sin, sums, gain_sums, mode, dims, )
 
-# Attention of one sequence's S new positions to all so far. Keys and values of positions past .. past + S are written into
-# its cache [1, K, T, E].
+# Causal attention for S new positions of one sequence.
+# Writes their keys and values to the positions [past, past + S) of the sequence's KV cache [1, K, T, E].
 def attend_cached(self: __torch__.Kernels, heads_1SHE: Tensor, keys: Tensor, values: Tensor, past: int, dims: List[int]) -> Tensor:
   H = (self).query_heads(dims, )
   K = (self).kv_heads(dims, )
@@ -288,7 +300,7 @@ def attend_cached(self: __torch__.Kernels, heads_1SHE: Tensor, keys: Tensor, val
   value = torch.slice(values, 2, 0, past + S)
   T = ops.prim.dtype(query)
   if S == 1 and (self).reads_cache_in_place(dims, ):
-    # The query heads of a key head act as its positions, and take the cache's type.
+    # Treat the query heads of each key/value head as query positions, and cast them to the cache's dtype.
     grouped = torch.to(torch.reshape(query, [1, K, H // K, -1]), ops.prim.dtype(keys))
     attended = torch.to(torch.reshape(torch.scaled_dot_product_attention(grouped, key, value, None, 0., False), [1, H, 1, -1]), T)
   else:
@@ -303,7 +315,7 @@ def attend_cached(self: __torch__.Kernels, heads_1SHE: Tensor, keys: Tensor, val
       attended = torch.scaled_dot_product_attention(query, key, value, visible, 0., False)
   return attended
 
-# The same for a row of each sequence; see layer_cached.
+# Cached attention for a batch with one row per sequence. See layer_cached for the arguments.
 def attend_sequences(self: __torch__.Kernels, heads_BSHE: Tensor, pasts: Tensor, caches: List[Tensor], dims: List[int]) -> Tensor:
   n = torch.size(pasts, 0)
   if torch.dim(caches[0]) == 3:
@@ -317,9 +329,10 @@ def attend_sequences(self: __torch__.Kernels, heads_BSHE: Tensor, pasts: Tensor,
       torch.copy_(torch.slice(attended, 0, b, b + 1), row)
   return attended
 
-# A layer on new positions of several sequences. caches = keys of each, then values of each; rows of h beyond them are idle.
-# With a pool, caches = [pool, bounds] and pasts = the sequences' ends in the pool: see kv_pool.ts.
-# What one row's attention computes depends on that row alone, all else on the number of rows.
+# Runs a layer on the new positions of several sequences. caches has each sequence's keys, then each sequence's values. Any
+# further rows of h are padding.
+# With a KV pool, caches = [pool, bounds], and pasts has the sequences' end positions in the pool. See kv_pool.ts.
+# A row's attention result depends only on that row. The rounding of all other operations depends on the number of rows.
 def layer_cached(self: __torch__.Kernels, h_BSD: Tensor, matmul: Tensor, plain: Tensor, cos: Tensor, sin: Tensor, pasts: Tensor, layout: Tensor, eps: Tensor, caches: List[Tensor]) -> Tensor:
   dims = (self).read_layout(layout, )
   parts = (self).matmul_parts(matmul, dims, )
@@ -334,14 +347,15 @@ def layer_cached(self: __torch__.Kernels, h_BSD: Tensor, matmul: Tensor, plain: 
   elif (self).mixture_kind(dims, ) < 2:
     r = torch.add(h1, (self).mixture(y, (self).feed_forward_parts(parts, ), torch.slice(plains, 2), dims, ))
   else:
-    # A mixture over whole sequences multiplies batches of matrices, and there a place has bits of its own.
+    # These mixtures use batched matmuls, whose rounding depends on the index in the batch, so run each row separately.
     r = h1
     for b in range(n):
       mixed = (self).mixture(torch.slice(y, 0, b, b + 1), (self).feed_forward_parts(parts, ), torch.slice(plains, 2), dims, )
       torch.add_(torch.slice(r, 0, b, b + 1), mixed)
   return r
 
-# Positions first .. end of one sequence's caches become those of another; caches = those of the one, then of the other.
+# Copies the positions [first, end) between the KV caches of two sequences.
+# caches has the source's tensors, then the target's.
 def copy_positions(self: __torch__.Kernels, range_2: Tensor, caches: List[Tensor]) -> Tensor:
   first = int(range_2[0])
   end = int(range_2[1])

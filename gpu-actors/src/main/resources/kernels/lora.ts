@@ -1,6 +1,8 @@
-# A decoder layer with frozen weights and a LoRA adapter: each adapted product is x W^T + (scale x A^T) B^T. Letters as in layer.ts.
-# The parts of a layer's adapter: the A of 0 q, k, v; 1 o; 2 gate, up; 3 down; then the B of 4 q, 5 k, 6 v, 7 o, 8 gate, 9 up,
-# 10 down. A product that is not adapted has length 0 in them. While B is zero, a layer gives the bits of the frozen layer.
+# A decoder layer with frozen weights and a LoRA adapter. Each adapted projection computes x W^T + (scale x A^T) B^T.
+# Dimension names are those of layer.ts. A layer's adapter has these parts:
+# A matrices: 0 q/k/v, 1 o, 2 gate/up, 3 down.
+# B matrices: 4 q, 5 k, 6 v, 7 o, 8 gate, 9 up, 10 down.
+# A projection without an adapter has length 0. While B is zero, the output is bit-identical to the frozen layer's.
 
 def adapter_parts(self: __torch__.Kernels, adapter: Tensor, sizes: Tensor, T: int) -> List[Tensor]:
   return torch.split_with_sizes(torch.to(adapter, T), (self).read_layout(sizes, ))
@@ -9,7 +11,7 @@ def qkv_widths(self: __torch__.Kernels, dims: List[int]) -> List[int]:
   kv = (self).kv_heads(dims, ) * (self).head_size(dims, )
   return [(self).query_heads(dims, ) * (self).head_size(dims, ), kv, kv]
 
-# In place: y + x w. In bf16 a CPU rounds the product before it adds, as stored runs did.
+# Computes y += x @ w. In bf16 the CPU rounds the matmul's result before adding, to stay bit-identical with stored runs.
 def add_mm(self: __torch__.Kernels, y_NO: Tensor, x_NK: Tensor, w_KO: Tensor, dims: List[int]) -> Tensor:
   if ops.prim.dtype(x_NK) == 6 or (ops.prim.is_cuda(x_NK) and ops.prim.dtype(y_NO) == 15):
     r = torch.addmm_(y_NO, x_NK, w_KO)
@@ -17,7 +19,8 @@ def add_mm(self: __torch__.Kernels, y_NO: Tensor, x_NK: Tensor, w_KO: Tensor, di
     r = torch.add_(y_NO, (self).product_back(x_NK, w_KO, dims, ))
   return r
 
-# y has the results of several products of x side by side, of these widths. Adds their low-rank parts, and returns scale x A^T.
+# Adds the LoRA updates to y, which concatenates several projections of x with the given widths.
+# Returns the low-rank activation scale x A^T.
 def add_low_rank(self: __torch__.Kernels, y: Tensor, x: Tensor, a: Tensor, b: List[Tensor], widths: List[int], scale: float, dims: List[int]) -> Tensor:
   K = torch.size(x, -1)
   low = torch.empty([0], device=ops.prim.device(x))
@@ -34,8 +37,9 @@ def add_low_rank(self: __torch__.Kernels, y: Tensor, x: Tensor, a: Tensor, b: Li
       first = first + rank
   return low
 
-# Given the gradient g of such products with the frozen weights w: stores those of A and B, and returns that of x.
-# own and sums are A followed by each B; low is the result of add_low_rank.
+# Backward pass of adapted projections with the frozen weights w, given their output gradient g.
+# Accumulates the gradients of A and B, and returns the gradient of x.
+# `own` has A followed by each B, and sums has their accumulators. low is the result of add_low_rank.
 def adapted_backward(self: __torch__.Kernels, g_NO: Tensor, x_NK: Tensor, w: Tensor, low: Tensor, own: List[Tensor], sums: List[Tensor], widths: List[int], scale: float, mode: Tensor, dims: List[int]) -> Tensor:
   K = torch.size(x_NK, 1)
   dx = (self).product_back(g_NO, torch.view(w, [-1, K]), dims, )
@@ -56,12 +60,12 @@ def adapted_backward(self: __torch__.Kernels, g_NO: Tensor, x_NK: Tensor, w: Ten
     (self).add_mm(dx, dlow, torch.view(own[0], [-1, K]), dims, )
   return dx
 
-# What attention gave, as the input of o: [N, H * E].
+# Reshapes the attention output to the input of the output projection, [N, H * E].
 def attended_rows(self: __torch__.Kernels, attended_BHSE: Tensor, T: int) -> Tensor:
   s = torch.size(attended_BHSE)
   return torch.to(torch.reshape(torch.transpose(attended_BHSE, 1, 2), [s[0] * s[2], -1]), T)
 
-# The results of attention_before, and that of add_low_rank.
+# Like attention_before with an adapter. Also returns the low-rank activation of q/k/v.
 def lora_before(self: __torch__.Kernels, h_BSD: Tensor, parts: List[Tensor], gains: List[Tensor], lora: List[Tensor], cos: Tensor, sin: Tensor, scale: float, dims: List[int], eps: Tensor) -> List[Tensor]:
   r_BS1 = (self).reciprocal_rms(h_BSD, eps, )
   x = torch.to((self).normed(h_BSD, r_BS1, gains[0], ), ops.prim.dtype(parts[0]))
@@ -73,8 +77,8 @@ def lora_before(self: __torch__.Kernels, h_BSD: Tensor, parts: List[Tensor], gai
 def is_swiglu(self: __torch__.Kernels, dims: List[int]) -> bool:
   return (self).mixture_kind(dims, ) == 0 and not (self).senet(dims, )
 
-# [h1 + the feed-forward part of y, and three tensors for the backward pass]. Steel-LLM's variants have no adapter in this part,
-# and leave its gradient to autograd.
+# Returns [h1 + feed_forward(y), three tensors saved for the backward pass].
+# Steel-LLM's feed-forward variants have no adapter, and use autograd for their gradient.
 def lora_feed_forward(self: __torch__.Kernels, y_BSD: Tensor, h1_BSD: Tensor, parts: List[Tensor], gains: List[Tensor], lora: List[Tensor], scale: float, dims: List[int]) -> List[Tensor]:
   D = (self).width(dims, )
   I = (self).inner_width(dims, )
@@ -95,7 +99,8 @@ def lora_feed_forward(self: __torch__.Kernels, y_BSD: Tensor, h1_BSD: Tensor, pa
     r = [torch.detach(graph), graph, y, torch.empty([0], device=ops.prim.device(y))]
   return r
 
-# All that follows attention: [the layer's output, h1, r1, the low-rank input of o, and the three tensors of lora_feed_forward].
+# Runs the rest of the layer after attention.
+# Returns [the layer's output, h1, r1, the low-rank activation of o, the three saved tensors of lora_feed_forward].
 def lora_after(self: __torch__.Kernels, h_BSD: Tensor, attended: Tensor, parts: List[Tensor], gains: List[Tensor], lora: List[Tensor], scale: float, dims: List[int], eps: Tensor) -> List[Tensor]:
   D = (self).width(dims, )
   o = (self).attended_rows(attended, ops.prim.dtype(parts[2]), )
@@ -105,7 +110,8 @@ def lora_after(self: __torch__.Kernels, h_BSD: Tensor, attended: Tensor, parts: 
   rest = (self).lora_feed_forward((self).normed(h1, r1, gains[1], ), h1, (self).feed_forward_parts(parts, ), gains, lora, scale, dims, )
   return [rest[0], h1, r1, low, rest[1], rest[2], rest[3]]
 
-# The layer's output, followed by the argument kept of lora_backward. apart is the argument parts of apart_forward.
+# Returns the layer's output, followed by the saved tensors that lora_backward takes as `kept`.
+# `apart` has the attention segments, like `parts` in apart_forward.
 def lora_forward(self: __torch__.Kernels, h_BSD: Tensor, matmul: Tensor, plain: Tensor, adapter: Tensor, sizes: Tensor, scale: Tensor, cos: Tensor, sin: Tensor, layout: Tensor, eps: Tensor, apart: Optional[Tensor]=None) -> List[Tensor]:
   dims = (self).read_layout(layout, )
   parts = (self).matmul_parts(matmul, dims, )
@@ -122,7 +128,8 @@ def lora_forward(self: __torch__.Kernels, h_BSD: Tensor, matmul: Tensor, plain: 
   after = (self).lora_after(h_BSD, attention[0], parts, gains, lora, float(scale), dims, eps, )
   return [after[0], before[0], before[1], before[2], attention[0], attention[1], after[1], after[2], after[3], after[4], after[5], after[6]]
 
-# Stores the gradients of the feed-forward part's adapter and returns that of y. kept = the three tensors of lora_feed_forward.
+# Accumulates the gradients of the feed-forward adapter and returns the gradient of y.
+# `kept` has the three saved tensors of lora_feed_forward.
 def lora_feed_forward_backward(self: __torch__.Kernels, g_BSD: Tensor, h1_BSD: Tensor, r1: Tensor, kept: List[Tensor], parts: List[Tensor], gain: Tensor, lora: List[Tensor], sums: List[Tensor], scale: float, mode: Tensor, dims: List[int]) -> Tensor:
   D = (self).width(dims, )
   I = (self).inner_width(dims, )
@@ -144,9 +151,9 @@ def lora_feed_forward_backward(self: __torch__.Kernels, g_BSD: Tensor, h1_BSD: T
     dy = torch.contiguous(found)
   return torch.view_as(torch.to(dy, 6), g_BSD)
 
-# Given the gradient of the layer's output, stores that of its adapter and returns that of h. kept = 0 r, 1 heads, 2 the low-rank
-# input of q, k and v, 3 attended, 4 log-sum-exps, 5 h1, 6 r1, 7 the low-rank input of o, 8 .. 10 of lora_feed_forward, and 11 the
-# argument apart of lora_forward, if it had one.
+# Given the gradient of the layer's output, accumulates the adapter's gradient and returns the gradient of h.
+# `kept` has the saved tensors: 0 r, 1 heads, 2 low-rank activation of q/k/v, 3 attention output, 4 log-sum-exps, 5 h1, 6 r1,
+# 7 low-rank activation of o, 8 .. 10 from lora_feed_forward, and 11 `apart` if lora_forward received it.
 def lora_backward(self: __torch__.Kernels, g_BSD: Tensor, h_BSD: Tensor, matmul: Tensor, plain: Tensor, adapter: Tensor, sizes: Tensor, scale: Tensor, cos: Tensor, sin: Tensor, sum_adapter: Tensor, mode: Tensor, layout: Tensor, kept: List[Tensor]) -> Tensor:
   dims = (self).read_layout(layout, )
   D = (self).width(dims, )
@@ -178,7 +185,7 @@ def lora_backward(self: __torch__.Kernels, g_BSD: Tensor, h_BSD: Tensor, matmul:
   dx = (self).adapted_backward(d_NO, x_ND, parts[0], kept[2], [lora[0], lora[4], lora[5], lora[6]], [sums[0], sums[4], sums[5], sums[6]], (self).qkv_widths(dims, ), s, mode, dims, )
   return (self).norm_backward(torch.view_as(torch.to(dx, 6), h_BSD), h_BSD, r, gains[0], frozen, dh1, mode, )
 
-# As layer_cached, for models whose feed-forward part sees one position at a time.
+# Like layer_cached with an adapter. Supports only feed-forward blocks that process each position independently.
 def lora_cached(self: __torch__.Kernels, h_BSD: Tensor, matmul: Tensor, plain: Tensor, adapter: Tensor, sizes: Tensor, scale: Tensor, cos: Tensor, sin: Tensor, pasts: Tensor, layout: Tensor, eps: Tensor, caches: List[Tensor]) -> Tensor:
   dims = (self).read_layout(layout, )
   parts = (self).matmul_parts(matmul, dims, )

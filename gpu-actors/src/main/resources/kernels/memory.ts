@@ -1,21 +1,21 @@
-# Views, sums and copies. Shapes: [n] is any flat range. Copies go from any device to any other.
+# Views, accumulation and copies. The shape [n] means any flat range. Copies work between any two devices.
 
-# A leaf of the autograd graph over the same memory.
+# Returns an autograd leaf that shares the storage of x.
 def leaf(self: __torch__.Kernels, x: Tensor) -> Tensor:
   return torch.requires_grad_(torch.detach(x), True)
 
-# A bf16 tensor over the memory of 16-bit words. TorchScript does not resolve view(dtype).
+# Reinterprets 16-bit words as bf16 without copying. TorchScript does not resolve view(dtype).
 def words_as_bf16(self: __torch__.Kernels, x: Tensor) -> Tensor:
   return torch.set_(torch.empty([0], dtype=15), x)
 
-# A copy in memory of its own, on the device of another tensor.
+# Returns a new copy of x on the device of `like`.
 def copy_like(self: __torch__.Kernels, x: Tensor, like: Tensor) -> Tensor:
   return torch.to(x, ops.prim.device(like), ops.prim.dtype(x), False, True)
 
 def narrow(self: __torch__.Kernels, x: Tensor) -> Tensor:
   return torch.to(x, 15)
 
-# mode 0 overwrites the destination, 1 adds to it.
+# Accumulates a gradient. Mode 0 overwrites the destination, and mode 1 adds to it. None counts as zero.
 def store(self: __torch__.Kernels, destination: Tensor, gradient: Optional[Tensor], mode: Tensor) -> Tensor:
   if gradient is None:
     if int(mode) == 0:
@@ -34,11 +34,11 @@ def added(self: __torch__.Kernels, a: Tensor, b: Tensor) -> Tensor:
 def add_into(self: __torch__.Kernels, destination: Tensor, source: Tensor) -> Tensor:
   return torch.add_(destination, source)
 
-# Element by element; a narrower destination rounds to nearest, ties to even.
+# Copies elementwise. Conversion to a narrower dtype rounds to nearest, ties to even.
 def copy_into(self: __torch__.Kernels, destination: Tensor, x: Tensor) -> Tensor:
   return torch.copy_(destination, x)
 
-# The vector instructions that libtorch's own kernels use on this processor, as character codes.
+# Returns the name of the vector instruction set that libtorch uses on this CPU, as character codes.
 def cpu_capability(self: __torch__.Kernels) -> Tensor:
   name = torch._get_cpu_capability()
   codes = annotate(List[int], [])

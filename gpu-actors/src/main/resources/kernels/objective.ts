@@ -1,11 +1,12 @@
-# Losses that are functions of what a model thinks of the tokens that are learnt. N = B * S rows, C rows of one chunk, D width,
-# V vocabulary. rows = [first, end, ignored target, mode, whether entropies count]; an ignored target stands for token 0.
+# Kernels for losses that depend on the log-probabilities of the target tokens.
+# N = B * S rows, C rows per chunk, D hidden size, V vocabulary size.
+# rows = [first, end, ignore index, mode, whether to use entropies]. An ignored target is replaced with token 0.
 
 def learnt_index(self: __torch__.Kernels, targets_BS: Tensor, rows: Tensor) -> Tensor:
   targets = torch.slice(torch.view(targets_BS, [-1]), 0, int(rows[0]), int(rows[1]))
   return torch.unsqueeze(torch.masked_fill(targets, torch.eq(targets, int(rows[2])), 0), 1)
 
-# Writes the log-probability of each target and the entropy beside it into [N, 2].
+# Writes each target's log-probability, and the entropy at its position if requested, into seen_N2.
 def head_seen(self: __torch__.Kernels, x_BSD: Tensor, weight: Tensor, targets_BS: Tensor, seen_N2: Tensor, rows: Tensor, narrow: Tensor, more: Optional[List[Tensor]]=None) -> Tensor:
   D = torch.size(x_BSD, -1)
   x_CD = torch.slice(torch.view(x_BSD, [-1, D]), 0, int(rows[0]), int(rows[1]))
@@ -17,8 +18,9 @@ def head_seen(self: __torch__.Kernels, x_BSD: Tensor, weight: Tensor, targets_BS
     _1 = torch.copy_(torch.slice(out, 1, 1, 2), torch.neg(torch.sum(torch.xlogy(logits, logits), [1], True)))
   return seen_N2
 
-# The gradient of a loss that grows by weights[i, 0] with the log-probability of target i, and by weights[i, 1] with the entropy
-# there: w (onehot - p) - e p (log p + entropy). mode 0 overwrites sum_weight.
+# Backward pass of head_seen. w = weights[i, 0] is the loss gradient with respect to the log-probability of target i, and e =
+# weights[i, 1] with respect to the entropy at position i.
+# The gradient of the logits is w (onehot - p) - e p (log p + entropy). Mode 0 overwrites sum_weight.
 def head_weighted(self: __torch__.Kernels, x_BSD: Tensor, weight: Tensor, targets_BS: Tensor, weights_N2: Tensor, gradient_ND: Tensor, sum_weight: Tensor, rows: Tensor, narrow: Tensor, more: Optional[List[Tensor]]=None) -> Tensor:
   D = torch.size(x_BSD, -1)
   first = int(rows[0])
